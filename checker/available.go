@@ -14,15 +14,17 @@ func available(run *history.Run, claim policy.Policy) Promises {
 		return nil
 	}
 	outages, answers := trial.EveryNodeAnswers(run)
-	p := held(claims.Answers, answers, "operation")
+	p := pending(claims.Answers)
 	p.Named = true
 	switch {
 	case len(outages) > 0:
+		p.hold(max(answers, len(outages)), "operation")
 		p.Detail = "apart from the allowed anomalies"
 	case answers == 0:
 		p.waive("no read or update went to a running node after the warm-up")
 	case !trial.HadLongOutage(run):
 		p.waive("no partition or absence of a node lasted long enough to test it")
 	}
+	p.hold(answers, "operation")
 	return Promises{p}
 }

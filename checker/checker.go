@@ -119,14 +119,14 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	} else if run.History.Torn != "" {
 		result.leave("The history is truncated, and the missing part may contain a violation.")
 	}
-	result.markKnown(run, claim)
+	result.markKnown(run, claim, data.report)
 	result.Violations = foremost(result.Violations)
 	for i, v := range result.Violations {
-		result.Violations[i].Sentence += trial.NameRule(run, v.At()) + trial.FinalNote(run, v)
+		result.Violations[i].Sentence += trial.NameRule(run, v.At()) + trial.FinalNote(run, v, data.waitAdvice)
 	}
 	for _, g := range result.Guarantees {
 		if g.Violation != nil {
-			g.Violation.Sentence += trial.FinalNote(run, *g.Violation)
+			g.Violation.Sentence += trial.FinalNote(run, *g.Violation, data.waitAdvice)
 		}
 	}
 	if options.Drawing != "" && ctx.Err() == nil { // else that of an older check is worth more
@@ -134,7 +134,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 			result.Warnings = append(result.Warnings, fmt.Sprintf("Could not write the Porcupine visualization: %v.", err))
 		}
 	}
-	promises := result.promised(run, claim, data, gaps)
+	promises := result.promised(run, claim, findings, data, gaps)
 	result.judgeEffort(run, promises.Conformance() == NotAsClaimed)
 	result.conclude(run, claim, promises)
 	if mistake.Text != "" {
@@ -150,6 +150,9 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 func (r *Result) judgeEffort(run *history.Run, broken bool) {
 	if r.Verdict != Invalid || run.IsTrial() && !run.Manifest.Replayed && !broken { // a proven violation is one, however little else was tested
 		r.Vacuous = trial.Vacuous(run, r.Statistics)
+	}
+	if !broken && r.Statistics.OK > 0 {
+		r.Caveats = append(r.Caveats, trial.Untested(run, r.Statistics, r.Counter)...)
 	}
 	if !run.IsTrial() {
 		return

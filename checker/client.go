@@ -15,7 +15,7 @@ import (
 func checkWithoutAnswers(run *history.Run, claim policy.Policy, model Model, reason string) Result {
 	result := Result{Version: resultVersion, Verdict: Unknown, Model: model.name, Statistics: statistics.Measure(run)}
 	result.judgeTrial(run)
-	result.markKnown(run, claim)
+	result.markKnown(run, claim, nil)
 	result.Reason, result.Gaps, result.Uncovered = reason, []string{reason}, 0
 	result.Violations = slices.DeleteFunc(foremost(result.Violations), func(v anomaly.Violation) bool { return promiseOf(run, claim, v) != claims.Healthy })
 	if len(result.Violations) == 0 {
@@ -23,7 +23,7 @@ func checkWithoutAnswers(run *history.Run, claim policy.Policy, model Model, rea
 	}
 	result.Promises = Promises{
 		{Name: claims.Consistent, Status: NotChecked, Required: true, Detail: reason},
-		held(claims.Healthy, len(run.Nodes()), "node"),
+		counted(claims.Healthy, len(run.Nodes()), "node", ""),
 	}
 	result.Promises.blame(run, claim, result.Violations)
 	result.AsClaimed = result.Promises.Conformance()

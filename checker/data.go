@@ -9,7 +9,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -18,12 +20,14 @@ var ofLoss = []anomaly.Name{anomaly.LostCommit, anomaly.Resurrected, anomaly.Div
 
 // A dataCheck is what the promises need to know about the acknowledged updates, besides the violations.
 type dataCheck struct {
-	allowsLoss         bool   // the claim admits lost commits
-	readBack, compared int    // as in loss.Report
-	holdsNone          bool   // the workload stores nothing, as with locks
-	diverged, severe   string // warnings about the replicas, and about a loss that the claim allows
-	unchecked          string // why there is no evidence
-	mayHideLoss        string // why the violations that were found may really be losses
+	allowsLoss         bool         // the claim admits lost commits
+	readBack, compared int          // as in loss.Report
+	holdsNone          bool         // the workload stores nothing, as with locks
+	diverged, severe   string       // warnings about the replicas, and about a loss that the claim allows
+	unchecked          string       // why there is no evidence
+	unaccounted        int          // the updates of a workload whose reads do not show them
+	report             *loss.Report // nil if the final reads were not compared
+	mayHideLoss        string       // why the violations that were found may really be losses
 }
 
 // checkData compares the final reads with the acknowledged updates, and adds what is lost or diverged to the result,
@@ -37,6 +41,9 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 	round, final := loss.FinalRound(run)
 	ordered := r.Verdict == Valid && (r.Transactions == nil || slices.Contains(r.Transactions.Held, history.StrictSerializable))
 	opaque := fmt.Sprintf("the reads of this %s workload do not show which updates they contain", m.name)
+	if !covered {
+		data.unaccounted = r.Statistics.Writes
+	}
 	switch {
 	case m.function || m.name == Lease.name:
 		data.unchecked = opaque
@@ -54,7 +61,7 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 		}
 	default:
 		report := loss.Compare(ctx, run, rules, round, nil)
-		data.readBack, data.compared = report.ReadBack, report.Compared
+		data.report, data.readBack, data.compared = report, report.ReadBack, report.Compared
 		if report.ReadBack == 0 {
 			data.unchecked, data.mayHideLoss = noReadBack, noReadBack
 		}
@@ -63,7 +70,8 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 		}
 		r.addLosses(report)
 		data.diverged = r.addDivergence(ctx, claim, data.allowsLoss, report)
-		if data.allowsLoss && !claim.LimitsLoss() {
+		applicable := claim.Only(func(i int) bool { return claim.Guarantees()[i].Refusal(m.name) == "" })
+		if data.allowsLoss && !applicable.LimitsLoss() {
 			data.severe = report.Severe(ctx)
 		}
 		if ctx.Err() != nil && r.KeysUnknown == 0 {
@@ -71,6 +79,17 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 		}
 	}
 	return data
+}
+
+// waitAdvice returns a sentence for a violation in the final reads of a system that did not settle.
+func (d dataCheck) waitAdvice(v anomaly.Violation, waited time.Duration) string {
+	switch {
+	case d.report == nil || d.report.MayArrive(v.Key):
+		return fmt.Sprintf(" The wait for late updates reached its limit %s after the load stopped; if the system needs longer, raise --settle-timeout.", sentence.Seconds(waited))
+	case d.report.Conflicts(v.Key):
+		return " The replicas had both updates and kept different ones, so they need a rule that resolves conflicts."
+	}
+	return ""
 }
 
 const (
@@ -144,7 +163,9 @@ func (r *Result) addDivergence(ctx context.Context, claim policy.Policy, allowsL
 	}
 	r.Diverged = report.Lacking()
 	var v *anomaly.Violation
-	switch {
+	switch bound := claim.Bound(guarantee.CalmForBound); {
+	case bound > 0 && !claim.Allows(anomaly.Diverged) && report.EndedWithin(bound):
+		return "" // the check of the bound says so
 	case claim.Forbids(anomaly.Diverged) || claim.Allows(anomaly.Diverged) || claim.Has(history.Converges):
 		v = report.Disagreement()
 	case claim.Forbids(anomaly.LostCommit):
@@ -165,7 +186,10 @@ func (r *Result) addDivergence(ctx context.Context, claim policy.Policy, allowsL
 		return ""
 	}
 	if waited := report.Waited(); waited > 0 {
-		difference += fmt.Sprintf(" after a wait of %.1f s (--settle-timeout)", waited.Seconds())
+		difference += fmt.Sprintf(" after a wait of %.1f s", waited.Seconds())
+		if report.MayArrive("") {
+			difference += " (--settle-timeout)"
+		}
 	}
 	return difference + `; to fail on this, claim "converges"`
 }

@@ -104,8 +104,10 @@ func TestReplicasMustAgreeOnOneWinner(t *testing.T) {
 
 func TestLastWriterWins(t *testing.T) {
 	const (
-		older     = "final at 90; p9 n1 read x -> 1 [91,92] ok;"
-		reordered = older + "p1 n1 write x 1 [10,11] ok; p2 n2 write x 2 [13,14] ok"
+		older = "final at 90; p9 n1 read x -> 1 [91,92] ok;"
+		// The writes of y are in the right order, and far enough apart to test it.
+		ordered   = "p3 n1 write y 1 [0,0.5] ok; p3 n1 write y 2 [8,9] ok; p3 n1 read y -> 2 [91,92] ok;"
+		reordered = older + ordered + "p1 n1 write x 1 [10,11] ok; p2 n2 write x 2 [13,14] ok"
 	)
 	clock := func(at time.Duration, c history.Clock) []history.Event {
 		return []history.Event{
@@ -125,8 +127,9 @@ func TestLastWriterWins(t *testing.T) {
 		"a healed drift":        {history: reordered, events: clock(1, history.Clock{Drift: 0.4}), want: Held},
 		"too little drift":      {history: reordered, events: clock(1, history.Clock{Drift: 0.3}), want: Broken},
 		"a later jump":          {history: reordered, events: clock(20, history.Clock{Offset: time.Hour}), want: Broken},
-		"a huge jump":           {history: reordered, events: clock(1, history.Clock{Offset: time.Hour}), want: Held, says: "too large to test"},
-		"an unknown write":      {history: older + "p1 n1 write x 1 [1,2] info; p2 n1 read x -> 1 [3,4] ok; p2 n1 write x 2 [13,14] ok", want: Held},
+		"a huge jump":           {history: reordered, events: clock(10, history.Clock{Offset: time.Hour}), want: Held, says: "too large to test"},
+		"an unknown write":      {history: older + "p1 n1 write x 1 [1,2] info; p2 n1 write x 2 [13,14] ok; " + ordered, want: Held},
+		"that was read":         {history: older + "p1 n1 write x 1 [1,2] info; p2 n1 read x -> 1 [3,4] ok; p2 n1 write x 2 [13,14] ok", want: Broken},
 		"a key returns":         {history: older + "p1 n1 write x 1 [1,2] ok; p1 n1 delete x [5,6] ok", want: Broken},
 		"a key vanishes":        {history: "p1 n1 write x 1 [8,9] ok; final at 90; p1 n1 read x [91,92] ok", events: clock(1, history.Clock{Offset: time.Hour}), want: Broken},
 		"no final reads":        {history: "p1 n1 write x 1 [8,9] ok; p1 n1 read x [91,92] ok", want: NotChecked},

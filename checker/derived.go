@@ -2,9 +2,13 @@ package checker
 
 import (
 	"cmp"
+	"slices"
 
+	"github.com/rashomon-io/rashomon/checker/guarantees"
+	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -17,7 +21,7 @@ func (r Result) PromisesFor(claim history.Claim) Promises {
 		return r.Promises
 	}
 	compiled := policy.Of(claim)
-	promises := append(r.recordedGuarantees(compiled), held(claims.Consistent, 0, ""), held(claims.TestedEnough, 0, ""))
+	promises := append(r.recordedGuarantees(compiled), Promise{Name: claims.Consistent, Status: Held, Required: true}, Promise{Name: claims.TestedEnough, Status: Held, Required: true})
 	promises.find(claims.TestedEnough).doubt(r.Vacuous)
 	consistent := promises.find(claims.Consistent)
 	passes := r.AsClaimed == AsClaimed && !doubtfulPass
@@ -35,12 +39,20 @@ func (r Result) PromisesFor(claim history.Claim) Promises {
 }
 
 // recordedGuarantees returns a promise for each of r.Guarantees. Those that r.AsClaimed overrules are not required.
-func (r Result) recordedGuarantees(claim policy.Policy) Promises {
-	promises := r.guaranteed(claim, r.Guarantees)
-	for i, p := range promises {
+func (r Result) recordedGuarantees(claim policy.Policy) (promises Promises) {
+	checksOthers := claim.ExpectsSome() || slices.ContainsFunc(r.Guarantees, func(g guarantees.Result) bool { return g.Verdict != guarantees.NotJudged })
+	for _, recorded := range r.Guarantees {
+		g, _ := guarantee.Parse(recorded.Guarantee)
+		f := weaker.Recorded(string(recorded.Verdict), recorded.Reason)
+		f.Violation, f.Detail = recorded.Violation, recorded.Detail
+		f.Evidence = cmp.Or(recorded.Evidence, r.Statistics.OK, 1) // earlier releases did not count it
+		p := r.promiseFrom(claim, g, f)
+		p.Unexercised = p.Unexercised || recorded.Unexercised
+		p.Required = p.Required || f.Inapplicable != "" && !checksOthers
 		if p.Status == Broken && r.AsClaimed != NotAsClaimed || p.Status == NotChecked && r.AsClaimed == AsClaimed {
-			promises[i].Required = false
+			p.Required = false
 		}
+		promises = append(promises, p)
 	}
 	return promises
 }

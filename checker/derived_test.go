@@ -27,7 +27,7 @@ func TestPromisesDecideWhatIsUnexpected(t *testing.T) {
 	if got := result.Unexpected(claim); !slices.Equal(got, []string{"lost commit", "disorder", `the guarantee "converges" is broken`}) {
 		t.Errorf("with promises: got %q", got)
 	}
-	for name, promises := range map[string]Promises{"stored by an earlier release": nil, "failed by a custom workload": {held(claims.Consistent, 1, "operation")}} {
+	for name, promises := range map[string]Promises{"stored by an earlier release": nil, "failed by a custom workload": {counted(claims.Consistent, 1, "operation", "")}} {
 		result.Promises = promises
 		if got := result.Unexpected(claim); !slices.Equal(got, []string{"stale read", "lost commit", `the guarantee "sequential" is broken`}) {
 			t.Errorf("%s: got %q", name, got)
@@ -53,7 +53,7 @@ func TestAGapDoesNotHideWhyTheModelGaveUp(t *testing.T) {
 	result.leave(gaps.All()...)
 	run := &history.Run{}
 	claim := policy.Of(run.Manifest.Claim)
-	result.conclude(run, claim, result.promised(run, claim, dataCheck{}, gaps))
+	result.conclude(run, claim, result.promised(run, claim, nil, dataCheck{}, gaps))
 	if got, want := result.Why(), "The history is malformed. n1 never served"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

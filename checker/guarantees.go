@@ -26,13 +26,14 @@ func (m Model) checkGuarantees(ctx context.Context, run *history.Run, claim poli
 	}
 	name, known := named(parts, run)
 	if !known {
-		return nil
+		return slices.Repeat([]weaker.Finding{{Inapplicable: "no model could check the history"}}, len(claim.Guarantees()))
 	}
 	t := weaker.Trial{
 		Run: run, Policy: claim, Model: name, Balances: m.builtIn().balances, Budget: options.Budget.court(),
-		Ordered: linearizable(parts, verdicts),
-		Level:   r.isolation,
-		Corrupt: corrupt,
+		Violations: r.Violations,
+		Ordered:    linearizable(parts, verdicts),
+		Level:      r.isolation,
+		Corrupt:    corrupt,
 		Healthy: func() weaker.Finding {
 			return m.checkHealthy(ctx, run, claim.WhenHealthy(r.Transactions != nil || r.Bank != nil), options)
 		},
@@ -50,7 +51,7 @@ func (m Model) checkGuarantees(ctx context.Context, run *history.Run, claim poli
 	switch {
 	case r.Transactions != nil && len(claim.Levels()) > 0:
 		t.Ordered = weaker.Finding{Inapplicable: "linearizability applies to single operations, not transactions"}
-	case m.promise != "" && t.Ordered.Holds():
+	case m.promise != "" && t.Ordered.Clean():
 		t.Ordered = weaker.Finding{Undecided: fmt.Sprintf("the %s model checks only %s", m, m.promise)}
 	}
 	return weaker.Check(ctx, t)

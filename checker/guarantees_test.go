@@ -34,7 +34,7 @@ var guaranteeCases = []struct {
 	says          string // its sentence, or the first reason
 }{
 	{"linearizable", stale, Register, []string{"linearizable"}, []guarantees.Verdict{broken}, NotAsClaimed, 0, ""},
-	{"linearizable after all", twoWrites, Register, []string{"linearizable", "sequential"}, []guarantees.Verdict{holds, holds}, AsClaimed, 0, ""},
+	{"linearizable after all", twoWrites + "p2 n2 read x -> 2 [4,5] ok\n", Register, []string{"linearizable", "sequential"}, []guarantees.Verdict{holds, holds}, AsClaimed, 0, ""},
 
 	{"sequential, and stale", stale, Register, []string{"sequential"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
 	{"not sequential", back, Register, []string{"sequential"}, []guarantees.Verdict{broken}, NotAsClaimed, 4,
@@ -43,13 +43,13 @@ var guaranteeCases = []struct {
 		[]string{"sequential", "monotonic writes"}, []guarantees.Verdict{broken, isUnknown}, NotAsClaimed, 4, "p1 found no y"},
 	{"at the moment when its write was over", "p1 n1 write x 1 [0,1] ok\n p1 n1 read x [1,2] ok\n", Register, []string{"linearizable", "sequential"}, []guarantees.Verdict{holds, broken}, NotAsClaimed, 2, "p1 wrote x = 1 via n1 at 1.000 s and p1 found no x"},
 	{"processes of large numbers", "p1 n1 write x 1 [0,1] ok\n p4294967297 n1 read x [2,3] ok\n", Register, []string{"sequential", "read your writes"}, []guarantees.Verdict{holds, isUnknown}, Undecided, 0, "no process"},
-	{"written twice", stale + "p4 n1 write x 1 [0,9] ok\n", Register, []string{"sequential", "monotonic reads", "stale by at most 9s"}, []guarantees.Verdict{holds, holds, holds}, AsClaimed, 0, ""},
+	{"written twice", stale + "p4 n1 write x 1 [0,9] ok\n", Register, []string{"sequential", "monotonic reads", "stale by at most 4s"}, []guarantees.Verdict{holds, holds, holds}, AsClaimed, 0, ""},
 
 	{"monotonic reads, and stale", stale, Register, []string{"monotonic reads"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
 	{"back in the order of another reader", strings.Replace(back, "p1", "p4", 1) + swapped, Register, []string{"monotonic reads"}, []guarantees.Verdict{broken}, NotAsClaimed, 6,
 		"no ordering of these writes satisfies monotonic reads"},
 	{"back in the writes of different processes", "p1 n1 write x 1 [0,1] ok\n p3 n1 write x 2 [2,3] ok\n p2 n2 read x -> 2 [4,5] ok\n p2 n2 read x -> 1 [6,7] ok\n", Register, []string{"monotonic reads"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
-	{"back in the order of real time", back, Register, []string{"monotonic reads", "linearizable writes"}, []guarantees.Verdict{broken, holds}, NotAsClaimed, 4,
+	{"back in the order of real time", back, Register, []string{"monotonic reads", "linearizable writes"}, []guarantees.Verdict{broken, isUnknown}, NotAsClaimed, 4,
 		"p1 wrote x = 1 via n1 at 1.000 s, before p1 wrote x = 2 via n1 at 3.000 s; p2 read x = 2 via n2 at 5.000 s, and then p2 read x = 1 via n2 at 7.000 s; no ordering of these writes satisfies monotonic reads."},
 	{"back in the order of the writer", back, Register, []string{"monotonic reads", "monotonic writes"}, []guarantees.Verdict{broken, isUnknown}, NotAsClaimed, 4,
 		"p1 wrote x = 1 via n1 at 1.000 s, and then p1 wrote x = 2 via n1 at 3.000 s; p2 read x = 2"},
@@ -68,19 +68,19 @@ var guaranteeCases = []struct {
 	{"writes follow reads, by versions, kept", "p1 n1 write x 1 -> 7 [0,1] ok\n p2 n1 read x -> 7 1 [2,3] ok\n p2 n2 write x 2 -> 8 [4,5] ok\n p3 n2 read x -> 7 1 [6,7] ok\n", VersionedRegister, []string{"writes follow reads"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
 
 	{"linearizable writes", "p1 n1 write x 1 [0,1] ok\n p2 n1 cas x 1 2 [2,3] ok\n p3 n2 cas x 1 3 [2,3] ok\n", Register, []string{"linearizable writes"}, []guarantees.Verdict{broken}, NotAsClaimed, 3, "even with reads ignored"},
-	{"linearizable writes, stale reads", stale, Register, []string{"linearizable writes"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
+	{"linearizable writes, stale reads", stale + "p1 n1 cas x 2 3 [8,9] ok\n", Register, []string{"linearizable writes"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
 
 	{"too stale by time", stale, Register, []string{"stale by at most 900ms"}, []guarantees.Verdict{broken}, NotAsClaimed, 3, "even with the claimed staleness allowed"},
 	{"stale by less", stale, Register, []string{"stale by at most 1s"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
 	{"too stale by versions", twoWrites + "p1 n1 write x 3 [4,5] ok\n p2 n1 read x -> 1 [6,7] ok\n", Register, []string{"stale by at most 1 version", "stale by at most 2 versions"}, []guarantees.Verdict{broken, holds}, NotAsClaimed, 4, "explains these operations: p1 wrote x = 1"},
 
-	{"a value twice, and a refusal", "p1 n1 write x 1 [0,1] ok\n p2 n1 write x 1 [0,1] ok\n p1 n1 cas x 1 2 [2,3] fail\n", Register, []string{"stale by at most 1 version", "stale by at most 2 versions"}, []guarantees.Verdict{broken, holds}, NotAsClaimed, 3, "even with the claimed staleness allowed"},
+	{"a value twice, and a refusal", "p1 n1 write x 1 [0,1] ok\n p2 n1 write x 1 [0,1] ok\n p1 n1 cas x 1 2 [2,3] fail\n", Register, []string{"stale by at most 1 version", "stale by at most 2 versions"}, []guarantees.Verdict{broken, isUnknown}, NotAsClaimed, 3, "even with the claimed staleness allowed"},
 
 	{"diverged", twoWrites + "p2 n1 read x -> 2 [51,52] ok\n p3 n2 read x -> 1 [51,52] ok\n" + finally, Register, []string{"converges"}, []guarantees.Verdict{broken}, NotAsClaimed, 4,
 		"n2 lacks 1 of 2 acknowledged updates"},
 	{"agreed on what is older", twoWrites + "p2 n1 read x -> 1 [51,52] ok\n p3 n2 read x -> 1 [51,52] ok\n" + finally, Register, []string{"converges"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
 	{"what nobody knows may come later", twoWrites + "p4 n1 write x 3 [4,5] info\n p2 n1 read x -> 3 [51,52] ok\n p3 n2 read x -> 2 [51,52] ok\n" + finally, Register, []string{"converges"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
-	{"diverged in what is new", twoWrites + "p4 n1 write x 3 [44,45] ok\n p2 n1 read x -> 3 [51,52] ok\n p3 n2 read x -> 2 [51,52] ok\n" + finally, Register, []string{"converges", "converges within 5s", "converges within 6s", "converges within 11s"}, []guarantees.Verdict{holds, broken, holds, isUnknown}, NotAsClaimed, 4, "at least 5s old"},
+	{"diverged in what is new", twoWrites + "p4 n1 write x 3 [44,45] ok\n p2 n1 read x -> 3 [51,52] ok\n p3 n2 read x -> 2 [51,52] ok\n" + finally, Register, []string{"converges", "converges within 5s", "converges within 7s", "converges within 51s"}, []guarantees.Verdict{holds, broken, holds, isUnknown}, NotAsClaimed, 4, "more than 5s without a fault"},
 	{"one node alone", twoWrites + "p2 n1 read x -> 2 [51,52] ok\n p3 n1 read x -> 2 [51,52] ok\n" + finally, Register, []string{"converges"}, []guarantees.Verdict{isUnknown}, Undecided, 0, "no key was read via two different nodes"},
 	{"no final phase", stale, Register, []string{"converges"}, []guarantees.Verdict{isUnknown}, Undecided, 0, "no final phase"},
 	{"sets diverged", "p1 n1 add s 1 [0,1] ok\n p1 n1 add s 2 [2,3] ok\n p2 n1 read-all s -> 2 1 [51,52] ok\n p3 n2 read-all s -> 1 [51,52] ok\n" + finally, Set, []string{"converges"}, []guarantees.Verdict{broken}, NotAsClaimed, 3, "read set s without 2 via n2"},
@@ -200,7 +200,7 @@ func TestGuaranteesBesideAnomalies(t *testing.T) {
 		{[]string{"stale read"}, []string{"converges"}, NotAsClaimed},
 		{[]string{"lost commit"}, []string{"linearizable writes", "monotonic reads"}, Undecided}, // no process reads twice
 		{[]string{"lost commit"}, []string{"stale by at most 10s"}, NotAsClaimed},
-		{[]string{"lost commit"}, []string{"converges within 11s"}, Undecided}, // the recovery phase was shorter
+		{[]string{"lost commit"}, []string{"converges within 11s"}, AsClaimed},
 	} {
 		run := script.Parse(t, lost)
 		run.Manifest.Claim = history.Claim{Expect: test.expect, Guarantees: test.claim}

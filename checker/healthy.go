@@ -89,33 +89,17 @@ func (c healthyCheck) period(ctx context.Context, part *history.Run, when string
 		}
 		return broken
 	}
-	evidence := healthyEvidence(part)
-	open := xslices.Find(result.Guarantees, func(g guarantees.Result) bool { return g.Verdict != guarantees.Holds && g.Verdict != guarantees.Broken })
+	evidence := weaker.Observers(part)
+	open := xslices.Find(result.Guarantees, func(g guarantees.Result) bool {
+		return g.Verdict != guarantees.Holds && g.Verdict != guarantees.Broken && !g.Unexercised
+	})
 	switch {
 	case evidence == 0:
-		return weaker.Finding{Unexercised: "nothing was updated and read " + when}
+		return weaker.Finding{Needed: true, Unexercised: "nothing was updated and read " + when}
 	case result.KeysUnknown > 0, result.Verdict == Unknown && len(result.Gaps) == 0, open.Verdict != "":
 		return weaker.Finding{Undecided: cmp.Or(open.Reason, result.Reason, weaker.NoVerdict)}
 	case part.History.SessionsOnly && len(result.Guarantees) == 0:
 		return weaker.Finding{Undecided: "the history has sessions but no real-time order"}
 	}
 	return weaker.Finding{Evidence: evidence}
-}
-
-// healthyEvidence counts the acknowledged operations. It returns 0 if they only read or only write.
-func healthyEvidence(part *history.Run) (count int) {
-	var updated, observed bool
-	for o := range part.History.Each() {
-		if o.Outcome != history.OK {
-			continue
-		}
-		count++
-		meaning := part.Manifest.Kinds.OfOperation(o)
-		updated = updated || meaning.Updates || !meaning.Reads
-		observed = observed || meaning.Observes() || !meaning.Updates || meaning.Compares || !o.Output.IsNone()
-	}
-	if !updated || !observed {
-		return 0
-	}
-	return count
 }

@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
@@ -32,62 +34,82 @@ func lookingPastKnown(run *history.Run, claim policy.Policy) *history.Run {
 	return run
 }
 
-// markKnown sets Known in the violations that would fail the run, but belong to a known finding.
-func (r *Result) markKnown(run *history.Run, claim policy.Policy) {
-	known := claim.Known()
-	if len(known) == 0 {
+// markKnown sets Known in the violations that would fail the run, but belong to a known finding. The report of the final
+// reads may be nil.
+func (r *Result) markKnown(run *history.Run, claim policy.Policy, report *loss.Report) {
+	if len(claim.Known()) == 0 {
 		return
 	}
-	var failing []*anomaly.Violation
+	var all, failing []*anomaly.Violation
 	for i, v := range r.Violations {
+		all = append(all, &r.Violations[i])
 		if !claim.AllowsViolation(v) {
 			failing = append(failing, &r.Violations[i])
 		}
 	}
 	for _, g := range r.Guarantees {
 		if g.Violation != nil {
-			failing = append(failing, g.Violation)
+			all, failing = append(all, g.Violation), append(failing, g.Violation)
 		}
 	}
-	for _, v := range failing {
-		if i := slices.IndexFunc(known, func(k identity.Known) bool { return isKnownAs(run, *v, k.ID) }); i >= 0 {
-			v.Known = known[i].Text
-		}
-	}
-	for _, v := range failing {
-		for _, crash := range failing {
-			if v.Known == "" && slices.Contains(outages, v.Anomaly) && slices.Contains(crashes, crash.Anomaly) && isNoLater(crash.At(), v.At()) {
-				v.Known = crash.Known
+	for _, k := range claim.Known() {
+		finding := knownFinding{k.ID, run, report}
+		instances := xslices.Filter(all, func(v *anomaly.Violation) bool { return finding.is(*v) })
+		for _, v := range failing {
+			isSymptom := func(instance *anomaly.Violation) bool { return finding.hasSymptom(*instance, *v) }
+			if v.Known == "" && (slices.Contains(instances, v) || slices.ContainsFunc(instances, isSymptom)) {
+				v.Known = k.Text
 			}
 		}
 	}
 }
 
+// A knownFinding recognizes one accepted finding in a run.
+type knownFinding struct {
+	identity.ID
+	run    *history.Run
+	report *loss.Report // may be nil
+}
+
+// is reports whether a violation is the finding.
+func (k knownFinding) is(v anomaly.Violation) bool {
+	if k.HasSignature() {
+		found, err := identity.Parse(v.Identity)
+		return err == nil && k.Covers(found)
+	}
+	name := anomaly.Name(k.Anomaly)
+	alike := diverges(name) && diverges(v.Anomaly) || slices.Contains(outages, name) && slices.Contains(outages, v.Anomaly)
+	return (hasName(v, name) || alike) && k.precedes(v)
+}
+
+// precedes reports whether the events that the finding needs came before a violation, and before its updates were lost.
+func (k knownFinding) precedes(v anomaly.Violation) bool {
+	possible := identity.PossibleFrom(k.run, k.Needs)
+	lostEarlier := k.report != nil && v.At() >= k.run.PhaseBegins(history.Final) && len(v.Witness) > 0 && k.report.LostBefore(v.Key, possible)
+	return possible != history.Never && isNoLater(possible, v.At()) && !lostEarlier
+}
+
+// hasSymptom reports whether an instance of the finding can have caused another violation.
+func (k knownFinding) hasSymptom(instance, v anomaly.Violation) bool {
+	if slices.Contains(crashes, instance.Anomaly) {
+		return slices.Contains(outages, v.Anomaly) && isNoLater(instance.At(), v.At()) && !trial.ServedAgain(k.run, instance.Node, v.At())
+	}
+	ofLoss := slices.Contains(anomaly.OfLoss(), string(v.Anomaly)) || v.Anomaly == anomaly.DirtyRead || diverges(v.Anomaly)
+	if k.Anomaly != string(anomaly.LostCommit) || !ofLoss || !k.precedes(v) {
+		return false
+	}
+	if v.Key == instance.Key || len(v.Witness) == 0 {
+		return true
+	}
+	observer := v.Witness[len(v.Witness)-1]
+	return identity.Hit(k.run, k.Needs, observer.Server(), v.At())
+}
+
 // isNoLater compares the times of two violations, of which the second may have none.
 func isNoLater(first, second time.Duration) bool { return first <= second || second == 0 }
 
-// isKnownAs reports whether a violation has an identity.
-func isKnownAs(run *history.Run, v anomaly.Violation, id identity.ID) bool {
-	if id.HasSignature() {
-		found, err := identity.Parse(v.Identity)
-		return err == nil && id.Covers(found)
-	}
-	name := anomaly.Name(id.Anomaly)
-	return (hasName(v, name) || isSymptom(v.Anomaly, name)) && identity.Include(identity.Before(run, v.At()), id.Needs)
-}
-
-// isSymptom reports whether a bug that causes the second anomaly usually causes the first too.
-func isSymptom(name, of anomaly.Name) bool {
-	diverges := func(name anomaly.Name) bool {
-		return name == anomaly.Diverged || strings.HasPrefix(string(name), identity.Broken+history.Converges)
-	}
-	switch {
-	case of == anomaly.LostCommit:
-		return slices.Contains(anomaly.OfLoss(), string(name)) || name == anomaly.DirtyRead || diverges(name)
-	case diverges(of):
-		return diverges(name)
-	}
-	return slices.Contains(outages, of) && slices.Contains(outages, name)
+func diverges(name anomaly.Name) bool {
+	return name == anomaly.Diverged || strings.HasPrefix(string(name), identity.Broken+history.Converges)
 }
 
 const brokenByKnown = "a known finding breaks it"
@@ -105,7 +127,7 @@ func (r *Result) accountForKnown(run *history.Run, claim policy.Policy) {
 			continue
 		}
 		for _, k := range known { // Several may accept it.
-			occurred[k.Text] = occurred[k.Text] || isKnownAs(run, v, k.ID)
+			occurred[k.Text] = occurred[k.Text] || v.Known == k.Text || knownFinding{ID: k.ID, run: run}.is(v)
 		}
 		outage = outage || slices.Contains(crashes, v.Anomaly) || slices.Contains(outages, v.Anomaly) || v.Anomaly == anomaly.MessageStorm
 		if p := r.Promises.find(promiseOf(run, claim, v)); p != nil {

@@ -108,7 +108,7 @@ func TestGuaranteesOfNamedModels(t *testing.T) {
 		{EventualSet, stale, history.Converges, guarantees.Broken},
 		{Register, deleted, history.ReadYourWrites, guarantees.Holds},
 		{Register, deleted + "p1 n2 read x -> 1 [6,7] ok", history.ReadYourWrites, guarantees.Holds},
-		{Register, deleted + "p1 n2 read x -> 1 [6,7] ok", history.LinearizableWrites, guarantees.Holds},
+		{Register, deleted + "p1 n2 read x -> 1 [6,7] ok; p0 n1 write x 2 [8,9] ok; p0 n1 cas x 2 3 [10,11] ok", history.LinearizableWrites, guarantees.Holds},
 		{Register, "p0 n1 write x 1 [0,1] ok; p0 n1 delete x [2,3] info; recovery at 4; final 5; p1 n1 read x [6,7] ok; p2 n2 read x -> 1 [6,7] ok", history.Converges, guarantees.Holds},
 	} {
 		run := bare(t, test.history)

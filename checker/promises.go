@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -74,16 +75,31 @@ func (promises Promises) required(status PromiseStatus) Promises {
 	return slices.DeleteFunc(slices.Clone(promises), func(p Promise) bool { return !p.Required || p.Status != status })
 }
 
-// doubt marks a promise that is not broken as not checked, unless the reason is empty.
+// pending returns a required promise that is not checked yet. The first call of doubt or waive that has a reason
+// decides it, and otherwise hold does.
+func pending(name string) Promise { return Promise{Name: name, Status: NotChecked, Required: true} }
+
+func (p *Promise) isPending() bool { return p.Status == NotChecked && p.Detail == "" }
+
+// hold marks a pending promise as held, if something could have broken it.
+func (p *Promise) hold(evidence int, unit string) {
+	if evidence == 0 {
+		p.waive(weaker.NoOccasion)
+	} else if p.isPending() {
+		p.Status, p.Evidence, p.Unit = Held, evidence, unit
+	}
+}
+
+// doubt marks a promise that is pending or held as not checked, unless the reason is empty.
 func (p *Promise) doubt(reason string) {
-	if reason != "" && p.Status == Held {
+	if reason != "" && (p.isPending() || p.Status == Held) {
 		p.Status, p.Detail, p.Evidence, p.Unit = NotChecked, reason, 0, ""
 	}
 }
 
 // waive is like doubt, for a reason that does not prevent a pass.
 func (p *Promise) waive(reason string) {
-	if reason != "" && p.Status == Held {
+	if reason != "" && (p.isPending() || p.Status == Held) {
 		p.doubt(reason)
 		p.Required, p.Unexercised = false, true
 	}

@@ -8,32 +8,28 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // promised returns the promises of the run's claim, apart from those that conclude adds. Gaps are those of a trial.
-func (r *Result) promised(run *history.Run, claim policy.Policy, data dataCheck, gaps trial.Gaps) Promises {
-	found := r.Guarantees
-	for _, g := range claim.Guarantees()[len(found):] {
-		found = append(slices.Clip(found), guarantees.Result{Guarantee: g.Text, Verdict: guarantees.NotJudged, Reason: "no model could check the history"})
+func (r *Result) promised(run *history.Run, claim policy.Policy, findings []weaker.Finding, data dataCheck, gaps trial.Gaps) Promises {
+	promises := slices.Concat(r.guaranteed(claim, findings), r.forbidden(run, claim, data), available(run, claim), r.implicit(run, claim, data, gaps))
+	if data.severe != "" {
+		promises.requireLossLimits(claim, findings, data.severe)
 	}
-	promises := slices.Concat(r.guaranteed(claim, found), r.forbidden(claim, data), available(run, claim), r.implicit(run, claim, data, gaps))
 	promises.blame(run, claim, r.Violations)
 	return promises
 }
 
 // conclude completes the promises, and derives r.AsClaimed from them.
 func (r *Result) conclude(run *history.Run, claim policy.Policy, promises Promises) {
-	enough := held(claims.TestedEnough, r.Statistics.OK, "operation")
-	enough.doubt(r.Vacuous)
-	r.Promises = append(promises, enough)
+	r.Promises = append(promises, counted(claims.TestedEnough, r.Statistics.OK, "operation", r.Vacuous))
 	r.accountForKnown(run, claim)
 	for i := range r.Promises {
 		p := &r.Promises[i]
@@ -76,40 +72,18 @@ func hasName(v anomaly.Violation, name anomaly.Name) bool {
 	return v.Anomaly == name || slices.Contains(v.Also, name)
 }
 
-func held(name string, evidence int, unit string) Promise {
-	return Promise{Name: name, Status: Held, Required: true, Evidence: evidence, Unit: unit}
-}
-
-// guaranteed returns a promise for each guarantee. One that the workload cannot check is required only if the claim
-// has nothing else to check.
-func (r *Result) guaranteed(claim policy.Policy, found []guarantees.Result) (promises Promises) {
-	checksOthers := claim.ExpectsSome() || slices.ContainsFunc(found, func(g guarantees.Result) bool { return g.Verdict != guarantees.NotJudged })
-	for _, g := range found {
-		p := held(g.Guarantee, cmp.Or(g.Evidence, r.Statistics.OK), "operation")
-		p.Named, p.Detail = true, g.Detail
-		switch claimed, _ := guarantee.Parse(g.Guarantee); {
-		case g.Violation != nil && g.Violation.Known != "":
-			p.waive(brokenByKnown)
-		case g.Verdict == guarantees.Broken && claim.Excuses(claimed, r.Violations):
-			p.Detail = "apart from the allowed anomalies"
-		case g.Verdict == guarantees.Broken:
-			p.refute()
-		case g.Verdict == guarantees.Unknown:
-			p.doubt(cmp.Or(g.Reason, weaker.NoVerdict))
-			p.Unexercised = g.Unexercised
-		case g.Verdict == guarantees.NotJudged:
-			p.waive(cmp.Or(g.Reason, weaker.NoVerdict))
-			p.Required = !checksOthers
-		}
-		promises = append(promises, p)
-	}
-	return promises
+// counted returns a promise that holds if there is evidence for it, and no reason to doubt it.
+func counted(name string, evidence int, unit, doubt string) Promise {
+	p := pending(name)
+	p.doubt(doubt)
+	p.hold(evidence, unit)
+	return p
 }
 
 // forbidden returns a promise for each anomaly that the claim forbids by name.
-func (r *Result) forbidden(claim policy.Policy, data dataCheck) (promises Promises) {
+func (r *Result) forbidden(run *history.Run, claim policy.Policy, data dataCheck) (promises Promises) {
 	for _, name := range claim.Forbidden() {
-		p := held("no "+string(name), r.Statistics.OK, "operation")
+		p := pending("no " + string(name))
 		p.Named = true
 		for _, v := range r.Violations {
 			covered := policy.Includes(name, v.Anomaly) || hasName(v, name) || name == anomaly.LostCommit && v.Anomaly == anomaly.Diverged
@@ -128,9 +102,24 @@ func (r *Result) forbidden(claim policy.Policy, data dataCheck) (promises Promis
 		if name == anomaly.Diverged && data.compared == 0 {
 			p.waive(oneReplica)
 		}
+		p.hold(r.occasions(run, name), "operation")
 		promises = append(promises, p)
 	}
 	return promises
+}
+
+// occasions counts the operations that could have shown an anomaly.
+func (r *Result) occasions(run *history.Run, name anomaly.Name) int {
+	if name != anomaly.DoubleSwap {
+		return r.Statistics.OK
+	}
+	swaps := 0
+	for o := range run.History.Each() {
+		if meaning := run.Manifest.Kinds.OfOperation(o); meaning.Compares && meaning.Changed(o) {
+			swaps++
+		}
+	}
+	return swaps
 }
 
 // canShow reports whether histories of the named model can have the anomaly.
@@ -153,18 +142,16 @@ const oneReplica = "the final reads reached only one replica"
 
 // implicit returns the promises that the claim makes without naming them, as they stand if no violation breaks them.
 func (r *Result) implicit(run *history.Run, claim policy.Policy, data dataCheck, gaps trial.Gaps) Promises {
-	consistent := held(claims.Consistent, r.Statistics.OK, "operation")
-	consistent.doubt(cmp.Or(r.undecided(gaps.Service), r.hiddenByAllowed(claim)))
-	promises := Promises{consistent}
+	promises := Promises{counted(claims.Consistent, r.Statistics.OK, "operation", cmp.Or(r.undecided(gaps.Service), r.hiddenByAllowed(claim)))}
 	unread := strings.Join(gaps.Data, " ")
 
 	if !data.holdsNone {
 		promises = append(promises, data.promises(run, claim, unread)...)
 	}
 	if run.IsTrial() {
-		serves := held(claims.Serves, len(run.Members(history.Never)), "node")
-		serves.doubt(strings.Join(gaps.Service, " "))
-		promises = append(promises, serves, held(claims.Healthy, len(run.Nodes()), "node"))
+		promises = append(promises,
+			counted(claims.Serves, len(run.Members(history.Never)), "node", strings.Join(gaps.Service, " ")),
+			counted(claims.Healthy, len(run.Nodes()), "node", ""))
 	}
 	return promises
 }
@@ -179,31 +166,35 @@ func (d dataCheck) promises(run *history.Run, claim policy.Policy, unread string
 	if d.severe != "" {
 		promises = append(promises, tolerated(claims.Kept, d.severe+`; to fail on this, claim a guarantee such as "loses at most 3s" or "last writer wins"`))
 	} else if !d.allowsLoss {
-		kept := held(claims.Kept, d.readBack, "update")
+		kept := pending(claims.Kept)
 		kept.doubt(unread)
 		kept.waive(d.unchecked)
+		kept.hold(d.readBack, "update")
 		promises = append(promises, kept)
 	}
 	if d.diverged != "" {
 		promises = append(promises, tolerated(claims.Replicated, d.diverged))
 	} else if !claim.Allows(anomaly.Diverged) {
-		replicated := held(claims.Replicated, d.compared, "update")
+		replicated := pending(claims.Replicated)
 		replicated.doubt(unread)
 		replicated.waive(d.unchecked)
 		if d.compared == 0 {
 			replicated.waive(oneReplica)
 		}
+		replicated.hold(d.compared, "update")
 		promises = append(promises, replicated)
 	}
 	for _, e := range run.Events {
-		if e.Type == history.ReadRepair {
+		// Replication that was held up by a fault may have resumed during the wait, or just after it.
+		if e.Type == history.ReadRepair && calm.Of(run).Before(e.Time) >= e.Took {
 			promises = append(promises, tolerated(claims.Repaired, fmt.Sprintf(
 				"only reading repaired %s: the replicas still disagreed about it after a wait of %v (--settle-timeout), so anti-entropy may be broken", e.Detail, e.Took)))
 		}
 	}
 	if run.IsTrial() && (!d.allowsLoss || claim.LimitsLoss()) {
-		durable := held(claims.Durable, d.readBack, "update")
+		durable := pending(claims.Durable)
 		durable.waive(cmp.Or(trial.NotRestarted(run), unread))
+		durable.hold(cmp.Or(d.readBack, d.unaccounted), "update")
 		promises = append(promises, durable)
 	}
 	return promises
@@ -214,7 +205,7 @@ func (d dataCheck) promises(run *history.Run, claim policy.Policy, unread string
 func (r *Result) flagPromises() {
 	for _, p := range slices.Backward(r.Promises) {
 		if p.Named && p.Status == NotChecked {
-			r.Caveats = slices.Insert(r.Caveats, 0, counts.Caveat{Text: "some promises were not checked", Feature: p.Name})
+			r.Caveats = slices.Insert(r.Caveats, 0, counts.Caveat{Text: claims.Unchecked, Feature: p.Name})
 		}
 		if !p.Required && p.Status == Broken && !strings.HasPrefix(p.Name, claims.KnownPrefix) {
 			r.Warnings = slices.Insert(r.Warnings, 0, p.Detail)

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
+	"github.com/rashomon-io/rashomon/internal/record/backoff"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
@@ -64,7 +65,7 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate, Secrets: r.secrets,
 		Calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),
 		Workload:    r.Workload.Name(), Kinds: r.kinds, KeyPrefix: r.keyPrefix, LeaderOnly: r.Target.LeaderOnly,
-		TCPBackoff: r.World.Name() != "process", // whose proxies resume at once
+		TCPBackoff: backoff.Applies(r.World.Name()),
 		Sparing:    r.sparesOperations(),
 		NodeAt: func(address string) cluster.Node {
 			return nodeAt(address, r.members, r.Target.Ports, r.programs.place.Load())

@@ -120,6 +120,7 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 	if resumed, _ := f.load.Situation.TCPResumed(); f.trial.Timeouts.Settle == 0 { // an update may wait in an old connection
 		progressed = max(stopped, resumed)
 	}
+	boundsPassed := f.boundsPassed(stopped, last.Disagree) // The first round after that is recorded.
 	reportAt := progressEvery
 	hasFailed := sync.OnceValue(func() bool {
 		_, _, proven := f.trial.partialCheck().violation(ctx)
@@ -136,7 +137,7 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 			longest = min(longest, settleReportEvery)
 		}
 		pause := min(max(now-progressed, (now-stopped)/8, minSettlePause), longest)
-		pause = min(max(pause, f.load.Rest()), progressed+timeout-now)
+		pause = min(max(pause, f.load.Rest()), cmp.Or(boundsPassed, progressed+timeout)-now)
 		if clean > 0 { // the next round only has to confirm it
 			pause = 0
 		}
@@ -154,8 +155,11 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 			break
 		}
 		began := f.load.Recorder.Now()
-		due := began >= progressed+timeout
-		recorded := due && clean == 0 || clean+1 >= cleanRounds || last.Drains
+		due, testsBounds := began >= max(progressed+timeout, boundsPassed), boundsPassed > 0 && began >= boundsPassed
+		recorded := due && clean == 0 || clean+1 >= cleanRounds || last.Drains || testsBounds
+		if testsBounds {
+			boundsPassed = 0
+		}
 		round, timedOut := f.round(ctx, recorded)
 		if round.Improved {
 			progressed = max(progressed, f.load.Recorder.Now())

@@ -118,6 +118,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 	if r.measured { // The compared trial makes these checks.
 		final.readBack = func(context.Context, finalReads, bool, bool) settle.Result { return settle.Result{} }
 	} else {
+		final.outlastBounds(ctx, r.Quiet)
 		final.detectReadRepair(ctx, workers.unread.Keys())
 	}
 	if final.run(ctx) {

@@ -53,7 +53,8 @@ func (f finalReads) detectReadRepair(ctx context.Context, keys []string) {
 			return
 		}
 		f.trial.tell("reading %s seemed to repair it; leaving other keys unread for %v …", key, wait)
-		waited = concurrently.Sleep(ctx, wait)
+		resumed, _ := f.load.Situation.TCPResumed()
+		waited = concurrently.Sleep(ctx, wait+max(resumed-f.load.Recorder.Now(), 0))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 	"github.com/rashomon-io/rashomon/internal/trial/settings"
@@ -101,6 +102,7 @@ func (t Trial) Longest() time.Duration {
 	_, duration := t.faultsForClaim()
 	longest := 2*start + pacing.MaxWarmUp + t.Quiet + duration + t.Recovery + maxFinalTimeout
 	longest += pacing.MaxWaits*t.failoverTimeout() + maxSettleTimeouts*t.settleTimeout() + cmp.Or(t.Timeouts.Recovery, max(startupFactor*start, recoveryAttempts*t.Timeout)) + t.Timeouts.Membership
+	longest += 2 * (t.outlasted(guarantee.CalmForBound) + t.outlasted(guarantee.OldUpdates))
 	if t.restartsAtEnd() {
 		longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) + (maxSettleTimeouts+1)*t.settleTimeout()
 	}

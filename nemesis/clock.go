@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -56,6 +57,20 @@ func sign(rng *rand.Rand, d time.Duration) time.Duration {
 		return -d
 	}
 	return d
+}
+
+// limitClockErrors keeps the errors of the faults that begin before a time far below the life of a register's key.
+func (s Schedule) limitClockErrors(faults []fault, until time.Duration) {
+	const maxOffset, maxDrift = 200 * time.Millisecond, 0.02
+	if slices.ContainsFunc(s.picks, func(p pick) bool { return p.family == &clock && len(p.modes) == 1 }) {
+		return
+	}
+	for i := range faults {
+		if f := &faults[i]; f.family == &clock && f.begin < until {
+			f.Clock.Offset = min(max(f.Clock.Offset, -maxOffset), maxOffset)
+			f.Clock.Drift = min(max(f.Clock.Drift, -maxDrift), maxDrift)
+		}
+	}
 }
 
 // skewClocks injects a clock fault. If one node refuses it, the fault is skipped,

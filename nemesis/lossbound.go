@@ -31,8 +31,12 @@ const (
 // opens with no fault for longer than D, a restart of the leader that is too quick for a failover, and
 // a partition of the leader for at least three times D. It uses only faults that it has, and does
 // without the opening if it has its own timing or the phase is too short.
+//
+// One large clock error allows any order of writes from then on. Under "last writer wins", the errors in the
+// first half of the phase are therefore small, unless the schedule names their mode.
 func (s Schedule) ForClaim(claim history.Claim) (adapted harness.Nemesis, extra time.Duration) {
-	s.lossBound = min(policy.Of(claim).Bound(guarantee.FaultsApart), maxOption)
+	needs := policy.Of(claim)
+	s.lossBound, s.smallClockErrors = min(needs.Bound(guarantee.FaultsApart), maxOption), needs.Needs(guarantee.SmallClockErrors)
 	if s.lossBound <= maxExtendedBound {
 		_, extra = s.opening()
 	}

@@ -84,9 +84,12 @@ type Schedule struct {
 	// majority of the members, which must then serve. The target must set Claim.Available.
 	Liveness bool
 
-	picks     []pick
-	cases     cases.Timing
-	lossBound time.Duration // see ForClaim
+	picks []pick
+	cases cases.Timing
+
+	// These are set by ForClaim.
+	lossBound        time.Duration
+	smallClockErrors bool
 }
 
 // None injects nothing.
@@ -256,7 +259,11 @@ func (s Schedule) planFor(stage harness.Stage) ([]fault, []history.Event, error)
 	if s.cases.Hold > 0 {
 		return s.planComparison(stage)
 	}
-	return s.planWithOpening(stage.Cluster.Nodes(), rolesOf(stage.Cluster), stage.Duration, stage.Rand)
+	faults, skipped, err := s.planWithOpening(stage.Cluster.Nodes(), rolesOf(stage.Cluster), stage.Duration, stage.Rand)
+	if s.smallClockErrors {
+		s.limitClockErrors(faults, stage.Duration/2)
+	}
+	return faults, skipped, err
 }
 
 // Needs implements harness.Nemesis.

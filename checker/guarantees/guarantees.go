@@ -6,7 +6,6 @@
 package guarantees
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -34,7 +33,8 @@ type Result struct {
 	Reason string `json:"reason,omitempty"`
 	// Unexercised means that the verdict is Unknown because nothing in the run could have broken the guarantee.
 	Unexercised bool `json:"unexercised,omitempty"`
-	// Evidence counts the operations that could have broken it, if the check counts them. Detail says by what margin it held.
+	// Evidence counts the operations that could have broken it, so it is positive if the guarantee holds.
+	// Detail says by what margin it held.
 	Evidence int    `json:"evidence,omitempty"`
 	Detail   string `json:"detail,omitempty"`
 	// Violation proves that it was broken: the operations of its witness contradict the
@@ -81,13 +81,5 @@ func Judge(ctx context.Context, t Trial) []Result {
 }
 
 func findingOf(verdict Verdict, reason string) weaker.Finding {
-	switch verdict {
-	case Holds:
-		return weaker.Finding{}
-	case Broken:
-		return weaker.Finding{Broken: true}
-	case NotJudged:
-		return weaker.Finding{Inapplicable: cmp.Or(reason, weaker.NoVerdict)}
-	}
-	return weaker.Finding{Undecided: cmp.Or(reason, weaker.NoVerdict)}
+	return weaker.Recorded(string(verdict), reason)
 }

@@ -128,7 +128,7 @@ func (r *Run) settling() string {
 	if e.Detail == "" {
 		return fmt.Sprintf("The system settled within %.1f s after the load stopped.", (final - e.Time).Seconds())
 	}
-	return fmt.Sprintf("The system did not settle: %.1f s after the load stopped, %s (--settle-timeout waits longer).", (final - e.Time).Seconds(), e.Detail)
+	return fmt.Sprintf("The system did not settle: %.1f s after the load stopped, %s.", (final - e.Time).Seconds(), e.Detail)
 }
 
 func (r *Run) chosenTiming() string {

@@ -80,6 +80,17 @@ func (r *Report) Difference() string {
 	return ""
 }
 
+// Missing says which acknowledged updates the reads lack, or returns "" if they lack none.
+func (r *Report) Missing() string {
+	if lost, _ := r.Lost(); lost > 0 {
+		return "every final read lacks " + amount(account.Gap{Count: lost})
+	}
+	if len(r.behind()) > 0 {
+		return r.Difference()
+	}
+	return ""
+}
+
 // Divergence returns a violation if a replica lacks an acknowledged update that another one has.
 func (r *Report) Divergence() *anomaly.Violation {
 	all := r.behind()

@@ -1,13 +1,14 @@
 package loss
 
 import (
+	"context"
 	"fmt"
-	"math"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
@@ -15,6 +16,8 @@ import (
 // LastWriter is what a run shows of the guarantee "last writer wins".
 type LastWriter struct {
 	Violation *anomaly.Violation
+	// Tested counts the updates that were read back, and could not have lost to the first one of their register.
+	Tested int
 	// Tolerated counts the updates that lost to an earlier one within the tolerance, and Excused those that needed the
 	// injected clock errors too.
 	Tolerated, Excused int
@@ -23,39 +26,69 @@ type LastWriter struct {
 }
 
 // LastWriterWins checks that each lost update lost to one that ended at most the tolerance and the clock errors before it.
-func (r *Report) LastWriterWins(tolerance time.Duration) LastWriter {
-	found := LastWriter{UntestedFrom: history.Never}
+func (r *Report) LastWriterWins(ctx context.Context, tolerance time.Duration) LastWriter {
 	clocks := clockFaults(r.run)
-	for _, f := range clocks {
-		if r.longest > 0 && clockError(clocks, f.Begin) > r.longest {
-			found.UntestedFrom = min(found.UntestedFrom, f.Begin)
-		}
+	found := r.orderedWrites(ctx, clocks, tolerance)
+	var worst struct { // the update that needs the greatest tolerance
+		read   *account.Read
+		update *account.Update
+		needs  time.Duration
 	}
 	for _, c := range r.amiss {
-		gap := c.Lost.Except(func(u *account.Update) bool {
-			switch by := winner(c.Best, u); {
-			case by == nil:
+		vanished := c.Lost.Except(func(u *account.Update) bool {
+			by := winner(c.Best, u)
+			if by == nil {
 				return false
-			case u.Invoke-tolerance <= by.Complete:
+			}
+			switch needs := u.Invoke - c.Best.Object.Done(by); {
+			case needs <= tolerance:
 				found.Tolerated++
-			case u.Invoke-tolerance-clockError(clocks, u.Complete) <= by.Complete:
+			case needs-clockError(clocks, u.Complete) <= tolerance:
 				found.Excused++
-			default:
-				return false
+			case needs-clockError(clocks, u.Complete) > worst.needs:
+				worst.read, worst.update, worst.needs = c.Best, u, needs-clockError(clocks, u.Complete)
 			}
 			return true
 		})
-		if gap.Count == 0 || found.Violation != nil {
+		if vanished.Count > 0 {
+			headline := fmt.Sprintf("%s of %s vanished", amount(vanished), r.objectName(c.Best))
+			found.Violation = new(r.violation(anomaly.LostCommit, headline, vanished, c.Best))
+			return found
+		}
+	}
+	if u := worst.update; u != nil {
+		clockErrors := clockError(clocks, u.Complete)
+		headline := fmt.Sprintf(`an update lost to one that had ended %s before it began, but the tolerance and the clock errors allow only %s (this run kept "%s within %v")`,
+			sentence.Seconds(worst.needs+clockErrors), sentence.Seconds(tolerance+clockErrors),
+			history.LastWriterWins, (worst.needs + time.Millisecond - 1).Truncate(time.Millisecond))
+		found.Violation = new(r.violation(anomaly.LostCommit, headline, only(u), worst.read))
+	}
+	return found
+}
+
+// orderedWrites returns a result that has only Tested and UntestedFrom.
+func (r *Report) orderedWrites(ctx context.Context, clocks []incident.Incident, tolerance time.Duration) LastWriter {
+	found := LastWriter{UntestedFrom: history.Never}
+	var longest time.Duration // between two writes of a register
+	for object := range Objects(ctx, r.run, r.rules) {
+		if reads, _ := r.round.lastReads(r.run, object); len(reads) == 0 {
 			continue
 		}
-		headline := fmt.Sprintf("%s of %s vanished", amount(gap), r.objectName(c.Best))
-		last := gap.Updates[len(gap.Updates)-1]
-		if by := winner(c.Best, last); by != nil {
-			gap = only(last)
-			headline = fmt.Sprintf("an update lost to one that had ended %s before it began, but the tolerance and the clock errors allow only %s",
-				sentence.Seconds(last.Invoke-by.Complete), sentence.Seconds(tolerance+clockError(clocks, last.Complete)))
+		first := history.Never
+		for _, u := range xslices.Filter(object.Updates, func(u *account.Update) bool { return u.Owed(r.round.From) }) {
+			first = min(first, u.Complete)
+			if object.Shape == account.Register {
+				longest = max(longest, u.Invoke-first)
+			}
+			if object.Shape != account.Register || u.Invoke-first-clockError(clocks, u.Complete) > tolerance {
+				found.Tested++
+			}
 		}
-		found.Violation = new(r.violation(anomaly.LostCommit, headline, gap, c.Best))
+	}
+	for _, f := range clocks {
+		if longest > 0 && clockError(clocks, f.Begin) > longest {
+			found.UntestedFrom = min(found.UntestedFrom, f.Begin)
+		}
 	}
 	return found
 }
@@ -88,19 +121,22 @@ func clockFaults(run *history.Run) (faults []incident.Incident) {
 	return faults
 }
 
-// clockError returns how far apart the faults may have moved two timestamps by the given time. Healed faults count,
-// because hybrid clocks keep their errors. A fault of unknown size may have moved them any distance.
+// clockError returns how far apart the faults may have moved two timestamps by the given time: the largest error forward
+// plus the largest backward. Healed faults count, because hybrid clocks keep their errors. A fault of unknown size may
+// have moved them any distance.
 func clockError(faults []incident.Incident, at time.Duration) time.Duration {
 	const unbounded = history.Never / 4
-	sum := 0.0
+	var forward, backward float64
 	for _, f := range faults {
 		switch {
 		case f.Begin > at:
 		case f.Clock == nil:
 			return unbounded
 		default:
-			sum += math.Abs(float64(f.Clock.Offset)) + math.Abs(f.Clock.Drift)*float64(min(at, f.End)-f.Begin)
+			offset := float64(f.Clock.Offset)
+			drifted := offset + f.Clock.Drift*float64(min(at, f.End)-f.Begin)
+			forward, backward = max(forward, offset, drifted), max(backward, -offset, -drifted)
 		}
 	}
-	return time.Duration(min(sum, float64(unbounded)))
+	return time.Duration(min(forward+backward, float64(unbounded)))
 }

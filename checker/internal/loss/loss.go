@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -80,14 +81,14 @@ func Replica(o *history.Operation) string {
 	return fmt.Sprintf("p%d", o.Process)
 }
 
-// A Round selects the reads to compare: each client's last one of those invoked from From on and before Until. Every
-// replica should have the updates that were acknowledged before Deadline.
-type Round struct{ From, Until, Deadline time.Duration }
+// A Round selects the reads to compare: each client's last one of those invoked from From on. Every replica should have
+// the updates that were acknowledged before Deadline.
+type Round struct{ From, Deadline time.Duration }
 
 // FinalRound returns the round of the final phase, or false if the run has none.
 func FinalRound(run *history.Run) (Round, bool) {
 	final := run.PhaseBegins(history.Final)
-	round := Round{From: final, Until: history.Never, Deadline: final}
+	round := Round{From: final, Deadline: final}
 	if run.PhaseBegins(history.Settling) == history.Never {
 		// Either nothing was missing, or an early release did not wait for it.
 		round.Deadline = min(final-1, run.PhaseBegins(history.Recovery)) + 1
@@ -111,7 +112,7 @@ type Report struct {
 	round   Round
 	amiss   []account.Comparison // of the objects whose reads lack something or differ
 	queues  []*account.Object
-	longest time.Duration // the longest time over which one register was written
+	periods calm.Periods // see Periods
 }
 
 // Compare compares the reads of a round. The report is incomplete if ctx has ended. Visit, if not nil, is called for
@@ -126,9 +127,6 @@ func Compare(ctx context.Context, run *history.Run, rules account.Rules, round R
 		owed := xslices.Filter(object.Updates, func(u *account.Update) bool { return u.Owed(round.From) })
 		for i := 0; visit != nil && i < len(owed); i++ {
 			visit(owed[i])
-		}
-		if object.Shape == account.Register && len(owed) > 0 {
-			r.longest = max(r.longest, owed[len(owed)-1].Invoke-owed[0].Complete)
 		}
 		if object.Shape == account.Queue {
 			r.queues = append(r.queues, object)
@@ -188,7 +186,7 @@ func (round Round) lastReads(run *history.Run, object *account.Object) (reads []
 		}
 		began = read.Op.Invoke
 		who := reader{client(run, read.Op), Replica(read.Op)}
-		if read.Op.Invoke < round.Until && !read.Partial && !known[who] {
+		if !read.Partial && !known[who] {
 			known[who] = true
 			reads = append(reads, read)
 		}

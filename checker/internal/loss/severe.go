@@ -8,6 +8,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -25,7 +26,7 @@ func (r *Report) Severe(ctx context.Context) string {
 	if len(edges) == 0 {
 		return "the system lost " + amount(account.Gap{Count: lost}) + " without any fault"
 	}
-	slices.SortFunc(edges, func(a, b sentence.Span) int { return cmp.Compare(a.From, b.From) })
+	slices.SortFunc(edges, func(a, b Edge) int { return cmp.Compare(a.From, b.From) })
 	nextEdge := func(u *account.Update) int {
 		return sort.Search(len(edges), func(i int) bool { return u.Owed(edges[i].From) })
 	}
@@ -37,7 +38,7 @@ func (r *Report) Severe(ctx context.Context) string {
 			continue
 		}
 		gap := account.Compare(reads, began).Lost
-		early += lostBefore(object, gap, edges[0].From)
+		early += lostBefore(object, gap, edges[0].From, minSpreadTime)
 		for _, u := range object.Updates {
 			held[nextEdge(u)]++
 		}
@@ -69,17 +70,39 @@ const (
 	minSevere = 10
 )
 
-// lostBefore counts the lost updates that every replica already lacked before the first fault, in its last read by then.
-func lostBefore(object *account.Object, lost account.Gap, fault time.Duration) int {
+// lostBefore counts the lost updates that every replica already lacked before a fault, in its last read by then,
+// although they had had the time to spread.
+func lostBefore(object *account.Object, lost account.Gap, fault, spread time.Duration) int {
 	checked := map[string]bool{}
 	for _, read := range slices.Backward(object.Reads) {
 		if replica := Replica(read.Op); lost.Count > 0 && read.Op.Complete < fault && !read.Partial && !checked[replica] {
 			checked[replica] = true
-			lost = lost.Without(lost.Without(read.Lacks(read.Op.Invoke - minSpreadTime)))
+			lost = lost.Without(lost.Without(read.Lacks(read.Op.Invoke - spread)))
 		}
 	}
 	if len(checked) == 0 {
 		return 0
 	}
 	return lost.Count
+}
+
+// LostBefore reports whether the key has a lost update that the reads already lacked before a time. If the claim allows
+// stale reads, every replica must have been read by then.
+func (r *Report) LostBefore(key string, at time.Duration) bool {
+	return slices.ContainsFunc(r.amiss, func(c account.Comparison) bool {
+		object := c.Best.Object
+		if object.Key != key {
+			return false
+		}
+		if !r.claim.Allows(anomaly.StaleRead) {
+			return lostBefore(object, c.Lost, at, 0) > 0
+		}
+		unread := xslices.Set(object.Reads, func(read *account.Read) string { return Replica(read.Op) })
+		for _, read := range object.Reads {
+			if read.Op.Complete < at {
+				delete(unread, Replica(read.Op))
+			}
+		}
+		return len(unread) == 0 && lostBefore(object, c.Lost, at, minSpreadTime) > 0
+	})
 }

@@ -1,12 +1,14 @@
 package trial
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // alike groups crashes by their node, and then by their signature.
@@ -49,4 +51,21 @@ func crashID(run *history.Run, crash history.Event) identity.ID {
 func Unread(run *history.Run) string {
 	gap, _ := uncovered(run)
 	return gap
+}
+
+// ServedAgain reports whether a node answered an operation between its last crash and a time, which is the run's end if
+// it is zero.
+func ServedAgain(run *history.Run, node string, before time.Duration) bool {
+	before, crashed := cmp.Or(before, history.Never), history.Never
+	for _, e := range eventsOf(run, history.Crash) {
+		if slices.Contains(e.Nodes, node) && e.Time <= before {
+			crashed = e.Time
+		}
+	}
+	for o := range run.History.Each() {
+		if o.Server() == node && o.Invoke > crashed && o.Complete <= before && o.Answered() && !kvop.IsLocal(o.Kind) {
+			return true
+		}
+	}
+	return false
 }

@@ -3,6 +3,7 @@ package trial
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
@@ -48,8 +49,8 @@ func anyDamaged(run *history.Run) bool {
 }
 
 // FinalNote returns sentences, each with a leading space, that say what preceded a violation in the
-// final reads: a restart of the cluster, or a wait that reached the settle timeout.
-func FinalNote(run *history.Run, v anomaly.Violation) (note string) {
+// final reads: a restart of the cluster, or a wait that reached the settle timeout, for which it calls advice.
+func FinalNote(run *history.Run, v anomaly.Violation, advice func(v anomaly.Violation, waited time.Duration) string) (note string) {
 	mayBeLate, final := policy.Of(run.Manifest.Claim).MayBeLate(), run.PhaseBegins(history.Final)
 	for _, e := range slices.Backward(run.Events) {
 		switch {
@@ -60,7 +61,7 @@ func FinalNote(run *history.Run, v anomaly.Violation) (note string) {
 				note += " If the update is still in their logs, the new leader serves reads before it has committed those."
 			}
 		case e.Phase == history.Settling && e.Detail != "" && mayBeLate && len(v.Witness) > 0:
-			note += fmt.Sprintf(" The wait for late updates reached its limit %s after the load stopped; if the system needs longer, raise --settle-timeout.", sentence.Seconds(final-e.Time))
+			note += advice(v, final-e.Time)
 		}
 	}
 	return note

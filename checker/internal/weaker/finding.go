@@ -7,7 +7,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 )
 
-// A Finding is what a run showed of one guarantee. Checks add to it in any order, and the worst result wins.
+// A Finding is what a run showed of one guarantee. The zero value is not checked. Checks add to it in any order, and
+// the worst result wins.
 type Finding struct {
 	// Broken means that the run contradicts the guarantee. Violation proves that, unless the model's violations do.
 	Broken    bool
@@ -16,8 +17,9 @@ type Finding struct {
 	Inapplicable string
 	// Undecided says why the run may have broken it.
 	Undecided string
-	// Unexercised says why nothing in the run could have broken it.
+	// Unexercised says why nothing in the run could have broken it. Needed means that the run then cannot pass.
 	Unexercised string
+	Needed      bool
 	// Evidence counts the operations that could have broken it. Detail says by what margin it held.
 	Evidence int
 	Detail   string
@@ -26,28 +28,46 @@ type Finding struct {
 	Warning string
 }
 
-// Holds reports whether the run could have broken the guarantee, and did not.
-func (f Finding) Holds() bool {
-	return !f.Broken && f.Inapplicable+f.Undecided+f.Unexercised == ""
+// Recorded returns the finding for the text of a guarantees.Verdict and its reason. It has no evidence.
+func Recorded(verdict, reason string) Finding {
+	switch verdict {
+	case holds:
+		return Finding{}
+	case broken:
+		return Finding{Broken: true}
+	case notJudged:
+		return Finding{Inapplicable: cmp.Or(reason, NoVerdict)}
+	}
+	return Finding{Undecided: cmp.Or(reason, NoVerdict)}
 }
+
+// The values of guarantees.Verdict, whose package imports this one.
+const holds, broken, notJudged, unknown = "holds", "BROKEN", "not judged", "unknown"
+
+// Clean reports whether the check came to its end and found nothing.
+func (f Finding) Clean() bool { return !f.Broken && f.Inapplicable+f.Undecided == "" }
+
+// Holds reports whether the run could have broken the guarantee, and did not.
+func (f Finding) Holds() bool { return f.Clean() && f.Evidence > 0 }
 
 // Verdict returns the text of a guarantees.Verdict, and why that is neither a pass nor a failure.
 func (f Finding) Verdict() (verdict, reason string) {
 	switch {
 	case f.Broken:
-		return "BROKEN", ""
+		return broken, ""
 	case f.Inapplicable != "":
-		return "not judged", f.Inapplicable
+		return notJudged, f.Inapplicable
 	case f.Holds():
-		return "holds", ""
+		return holds, ""
 	}
-	return "unknown", cmp.Or(f.Undecided, f.Unexercised)
+	return unknown, cmp.Or(f.Undecided, f.Unexercised, NoOccasion)
 }
 
 // IsUnexercised reports whether the finding lacks nothing but an occasion to break the guarantee.
-func (f Finding) IsUnexercised() bool {
-	return !f.Holds() && !f.Broken && f.Inapplicable+f.Undecided == ""
-}
+func (f Finding) IsUnexercised() bool { return f.Clean() && f.Evidence == 0 }
+
+// count sets the evidence, and the reason to give if there is none.
+func (f *Finding) count(evidence int, without string) { f.Evidence, f.Unexercised = evidence, without }
 
 // doubt adds a reason for which the run may have broken the guarantee, unless it is empty.
 func (f *Finding) doubt(reason string) { f.Undecided = cmp.Or(f.Undecided, reason) }

@@ -51,9 +51,7 @@ func (j *judge) growing(ctx context.Context, g guarantee.Guarantee) (f Finding) 
 	if ctx.Err() != nil {
 		f.doubt(outOfTime)
 	}
-	if f.Evidence == 0 {
-		f.Unexercised = "no process ran the sequence of operations that would test it; run longer"
-	}
+	f.Unexercised = "no process ran the sequence of operations that would test it; run longer"
 	return f
 }
 

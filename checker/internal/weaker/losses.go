@@ -41,11 +41,16 @@ func (j *judge) LastWriterWins(ctx context.Context, g guarantee.Guarantee) Findi
 	if report == nil {
 		return f
 	}
-	found := report.LastWriterWins(cmp.Or(g.Time, defaultTolerance))
+	found := report.LastWriterWins(ctx, cmp.Or(g.Time, defaultTolerance))
 	f.refute(j.renamed(g, found.Violation))
 	f.doubt(report.Obscured)
-	if report.ReadBack == 0 {
-		f.Unexercised = "no final read followed an acknowledged update"
+	switch {
+	case report.ReadBack == 0:
+		f.Unexercised, f.Needed = "no final read followed an acknowledged update", true
+	case report.Difference() != "":
+		f.Unexercised = "no write has won, because " + report.Difference()
+	default:
+		f.count(found.Tested, "no two writes of a key were further apart than the tolerance and the clock errors, so any order was allowed")
 	}
 	if j.Run.History.Untimed && found.Tolerated > 0 {
 		f.doubt(untimed)
@@ -60,7 +65,9 @@ func (j *judge) LastWriterWins(ctx context.Context, g guarantee.Guarantee) Findi
 	if found.Tolerated > 0 {
 		details = append(details, "the tolerance excuses "+plural.Count(found.Tolerated, "lost update"))
 	}
-	f.Evidence, f.Detail = report.ReadBack, strings.Join(details, "; ")
+	if f.Holds() {
+		f.Detail = strings.Join(details, "; ")
+	}
 	return f
 }
 
@@ -68,21 +75,25 @@ func (j *judge) LastWriterWins(ctx context.Context, g guarantee.Guarantee) Findi
 func (j *judge) LosesAtMost(ctx context.Context, g guarantee.Guarantee) Finding {
 	edges, protected := loss.EdgesOf(j.Run), 0
 	report, f := j.finalReport(ctx, func(u *account.Update) {
-		if edges.Distance(u) > g.Time {
+		if edges.Distance(u.Op) > g.Time {
 			protected++
 		}
 	})
-	if report == nil {
-		return f
-	}
-	if j.Run.History.Untimed && len(edges) > 0 {
+	if j.Run.History.Untimed && len(edges) > 0 && f.Inapplicable == "" {
 		return Finding{Undecided: untimed}
 	}
+	overwritten := loss.Overwritten(j.Violations, edges, g.Time)
+	if report == nil {
+		f.refute(j.renamed(g, overwritten))
+		return f
+	}
 	kept, violation := report.LosesAtMost(edges, g.Time)
-	f.refute(j.renamed(g, cmp.Or(violation, report.UndoneDequeue(edges, g.Time))))
+	f.refute(j.renamed(g, cmp.Or(violation, overwritten, report.UndoneDequeue(edges, g.Time))))
 	f.doubt(report.Obscured)
 	if protected == 0 {
 		f.Unexercised = fmt.Sprintf("every update was within %v of a fault's start or end, so none could have broken it; lengthen --warmup or the faults", g.Time)
+		lost, _ := report.Lost()
+		f.Needed = lost > 0 || report.ReadBack == 0
 		return f
 	}
 	f.Evidence, f.Detail = protected, "the smallest bound that this run kept is "+sentence.Seconds(kept)

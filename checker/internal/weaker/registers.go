@@ -121,7 +121,7 @@ func (j *judge) mayBeReordered(ctx context.Context, h sessions.History) bool {
 
 // decideSessions uses the fastest method that is exact for one key.
 func (j *judge) decideSessions(ctx context.Context, h sessions.History, asked sessions.Guarantee) sessions.Answer {
-	if j.Ordered.Holds() && j.apart {
+	if j.Ordered.Clean() && j.apart {
 		return sessions.Answer{Tested: sessions.Tested(h)}
 	}
 	if answer := sessions.Decide(h, asked); !answer.Repeated {
@@ -184,7 +184,7 @@ func (j *judge) why(k *key, h sessions.History, of []int32, step sessions.Step) 
 
 // stale judges how stale reads are, and whether writes alone are linearizable, key by key.
 func (j *judge) stale(ctx context.Context, g guarantee.Guarantee) (f Finding) {
-	if j.Ordered.Holds() {
+	if j.Ordered.Clean() {
 		return f
 	}
 	j.split()
@@ -259,7 +259,8 @@ func (j *judge) Sequential(ctx context.Context, g guarantee.Guarantee) (f Findin
 	if j.noSessions() != "" {
 		return Finding{Undecided: j.noSessions()}
 	}
-	if j.Ordered.Holds() && j.apart { // each key, and so all of them, in an order that is each process's as well
+	f = j.withObservers(f)
+	if j.Ordered.Clean() && j.apart { // each key, and so all of them, in an order that is each process's as well
 		return f
 	}
 	j.split()

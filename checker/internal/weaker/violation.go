@@ -20,8 +20,9 @@ import (
 // confirmTime bounds the confirmation of one witness.
 const confirmTime = 10 * time.Second
 
-// These are reasons for which a guarantee is undecided.
+// These are reasons for which a guarantee is not checked.
 const (
+	NoOccasion  = "nothing in the run could have broken it"
 	NoVerdict   = "the checker reached no verdict"
 	unconfirmed = "a possible violation could not be confirmed within the budget; raise --check-time or --check-memory"
 	outOfTime   = "the time budget ran out; raise --check-time"

@@ -12,6 +12,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/counters"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
@@ -36,7 +37,9 @@ type Trial struct {
 	// Tell says what an operation on a key was, and when.
 	Tell func(key string, o *history.Operation) string
 
-	// Ordered is the model's result for linearizability.
+	// Violations are the model's.
+	Violations []anomaly.Violation
+	// Ordered is the model's result for linearizability. It needs no evidence, nor do Converged and Level.
 	Ordered Finding
 	// Converged is the result of an eventually consistent model, or nil.
 	Converged *Finding
@@ -85,6 +88,7 @@ type judge struct {
 	split      func()
 	noSessions func() string
 	healthy    func() Finding
+	observers  func() int
 
 	objects   []*account.Object   // see growing
 	bySession map[string]*Finding // see sessions
@@ -94,6 +98,7 @@ type judge struct {
 func newJudge(t Trial) *judge {
 	j := &judge{Trial: t, processes: map[int]int32{}}
 	j.split, j.noSessions, j.healthy = sync.OnceFunc(j.splitKeys), sync.OnceValue(j.checkProcesses), sync.OnceValue(t.Healthy)
+	j.observers = sync.OnceValue(func() int { return Observers(t.Run) })
 	return j
 }
 
@@ -105,22 +110,14 @@ func (j *judge) hasKeyValues() bool { return j.Model == "kv" || j.Model == "watc
 
 // Linearizable returns the model's result.
 func (j *judge) Linearizable(context.Context, guarantee.Guarantee) Finding {
-	return j.needsRealTime(j.Ordered)
-}
-
-// WhenHealthy checks linearizability before the first fault and after the recovery.
-func (j *judge) WhenHealthy(context.Context, guarantee.Guarantee) Finding {
-	if j.Healthy == nil {
-		return Finding{Inapplicable: "only checker.Check can check it"}
-	}
-	return j.healthy()
+	return j.needsRealTime(j.withObservers(j.Ordered))
 }
 
 // Isolation returns the model's result for a level. Under "linearizable when healthy", the level only has to hold
 // while the system is healthy.
 func (j *judge) Isolation(_ context.Context, g guarantee.Guarantee) Finding {
-	f := j.Level(g.Name)
-	if !f.Holds() && f.Inapplicable == "" && j.Healthy != nil && j.Policy.Has(history.LinearizableWhenHealthy) {
+	f := j.withObservers(j.Level(g.Name))
+	if !f.Clean() && f.Inapplicable == "" && j.Healthy != nil && j.Policy.Has(history.LinearizableWhenHealthy) {
 		f = j.healthy()
 		f.Violation, f.Detail = nil, "only while the system was healthy" // one witness is enough
 	}
@@ -140,9 +137,15 @@ func (j *judge) needsRealTime(f Finding) Finding {
 
 // Session checks a session guarantee.
 func (j *judge) Session(ctx context.Context, g guarantee.Guarantee) Finding {
+	f := j.inSessions(ctx, g)
+	f.Needed = true
+	return f
+}
+
+func (j *judge) inSessions(ctx context.Context, g guarantee.Guarantee) Finding {
 	switch {
 	case j.hasKeyValues():
-		return j.keyValues(ctx, g, (*judge).Session)
+		return j.keyValues(ctx, g, (*judge).inSessions)
 	case !j.hasRegisters():
 		return j.growing(ctx, g)
 	case j.noSessions() != "":
@@ -152,6 +155,9 @@ func (j *judge) Session(ctx context.Context, g guarantee.Guarantee) Finding {
 		j.sessions(ctx)
 	}
 	f := *j.bySession[g.Name]
+	if f.Unexercised == "" {
+		f.Evidence = max(j.sessionEvidence(g), 1) // a compare-and-set alone can test it too
+	}
 	if f.Violation != nil { // a claim may repeat the guarantee
 		f.Violation = new(*f.Violation)
 	}
@@ -160,15 +166,31 @@ func (j *judge) Session(ctx context.Context, g guarantee.Guarantee) Finding {
 
 // Staleness checks a staleness bound, or that writes are linearizable.
 func (j *judge) Staleness(ctx context.Context, g guarantee.Guarantee) Finding {
-	switch {
-	case g.Time > 0 && j.Run.History.Untimed:
+	if g.Time > 0 && j.Run.History.Untimed {
 		return Finding{Undecided: untimed}
-	case j.hasKeyValues():
-		return j.keyValues(ctx, g, (*judge).Staleness)
-	case !j.hasRegisters():
-		return j.growing(ctx, g)
 	}
-	return j.stale(ctx, g)
+	f := j.staleReads(ctx, g)
+	if g.Time == 0 || !f.Clean() || j.Ordered.Clean() {
+		return f
+	}
+	// No read has broken the bound, so whatever the final reads lack is younger than that.
+	if report, _ := j.finalReport(ctx, nil); report != nil && report.Missing() != "" {
+		f.doubt(endedEarly(report.Missing(), g.Time))
+	}
+	return f
+}
+
+func (j *judge) staleReads(ctx context.Context, g guarantee.Guarantee) (f Finding) {
+	switch {
+	case j.hasKeyValues():
+		return j.keyValues(ctx, g, (*judge).staleReads)
+	case j.hasRegisters():
+		f = j.stale(ctx, g)
+	default:
+		f = j.growing(ctx, g)
+	}
+	j.countStale(&f, g)
+	return f
 }
 
 // CounterBounds checks that each read of a counter lies between the increments before it and those that may be.
@@ -177,17 +199,15 @@ func (j *judge) CounterBounds(ctx context.Context, g guarantee.Guarantee) Findin
 	if f.Violation != nil {
 		f.Violation.Anomaly = brokenName(g)
 	}
-	return f
+	return j.withObservers(f)
 }
 
 // AddWins checks that a set's remove cancels only the adds that it had seen.
 func (j *judge) AddWins(ctx context.Context, _ guarantee.Guarantee) Finding {
 	answer, evidence := sets.CheckAddWins(ctx, j.Run, j.Budget)
 	f := findingOf(answer)
-	f.Evidence = evidence.Elements
-	if evidence.Elements == 0 {
-		f.Unexercised = "the check needs a remove of an element that the client had seen, and final reads that agree on it"
-	}
+	f.count(evidence.Elements, "the check needs a remove of an element that the client had seen, and final reads that agree on it")
+	f.Needed = true
 	if f.Holds() && evidence.Conflicts == 0 {
 		f.Caveat = counts.Caveat{Text: "no partition separated an add from a remove", Feature: history.AddWins}
 	}

@@ -12,12 +12,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/backoff"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/persistence"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
+	"github.com/rashomon-io/rashomon/internal/record/backoff"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
@@ -76,6 +76,7 @@ type Load struct {
 	hung       sync.WaitGroup // client calls that have not returned, including Close
 
 	lastRound atomic.Int64 // the number of operations in the last round
+	lacked    bool         // whether some final read has lacked an update
 
 	cancel context.CancelFunc // of the last Start
 	done   chan struct{}      // closed when all workers of the last Start have stopped
@@ -158,7 +159,8 @@ func (l *Load) FinalRound(ctx context.Context, generator func(worker int) Genera
 	l.settling.Begin()
 	l.unrecorded.Store(!recorded)
 	for _, seat := range l.seats {
-		if seat.node != seat.home && !l.LeaderOnly { // its node did not answer in the last round
+		// If only the leader serves, workers stay where they were answered, until that node lacks an update.
+		if seat.node != seat.home && (!l.LeaderOnly || l.lacked) {
 			seat.sit(seat.home)
 		}
 	}
@@ -167,7 +169,9 @@ func (l *Load) FinalRound(ctx context.Context, generator func(worker int) Genera
 		tries = max(tries, 4*len(l.Serving()))
 	}
 	l.run(ctx, generator, tries, patience)
-	return l.settling.End()
+	round := l.settling.End()
+	l.lacked = l.lacked || round.Missing
+	return round
 }
 
 // NodesAgree calls [settle.Tracker.Agreed].

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/backoff"
+	"github.com/rashomon-io/rashomon/internal/record/backoff"
 )
 
 // A Situation is the current phase and the state of the faults. Its methods may be called concurrently.

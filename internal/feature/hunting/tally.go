@@ -51,13 +51,14 @@ type tally struct {
 	sometimes map[string]bool // whether each sometimes assertion has held
 	caveats   caveatTally
 	promises  promises.Tally
+	workloads workloadTally
 	code      codecoverage.Tally
 	seeds     findings.Tally
 }
 
 func newTally(target string, firstSeed uint64, options Options) *tally {
 	return &tally{
-		options: options, began: time.Now(), sometimes: map[string]bool{},
+		options: options, began: time.Now(), workloads: workloadTally{}, sometimes: map[string]bool{},
 		Result: Result{
 			Target: target, FirstSeed: firstSeed, advice: map[checker.Conformance][]summary.Row{},
 			Avoided: map[string]int{}, Allowed: map[string]int{}, Faults: map[string]int{}, Vacuous: map[string]int{}, Undecided: map[string]int{}, NotRun: map[string]int{},
@@ -128,6 +129,7 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 		t.addCoverage(run.Result)
 		t.caveats.add(run.Result)
 		t.promises.Add(run.Trial.Seed, run.Result.Promises)
+		t.workloads.add(manifest.Workload, run.Trial.Seed, run.Result.Promises)
 		t.addAllowed(run.Result, unexpected)
 		t.addElections(run)
 		verdict := run.Result.AsClaimed
@@ -327,7 +329,7 @@ func (t *tally) result() Result {
 	result.addPromises(t.promises)
 	result.Elapsed, result.Findings = time.Since(t.began), slices.Concat(t.races, mergeGroups(t.groups))
 	if !t.violated() { // otherwise the hunt may have stopped after any number of seeds
-		result.Caveats = t.caveats.standing()
+		result.Caveats = t.workloads.refine(t.caveats.standing())
 	}
 	result.NeverHappened = xslices.Filter(slices.Sorted(maps.Keys(t.sometimes)), func(name string) bool { return !t.sometimes[name] })
 	return result

@@ -26,7 +26,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/trial/settings"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
@@ -213,6 +212,7 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 		m.avoided.Store(seed, d.avoided)
 	}
 	m.keepTombstones(&p)
+	m.outlastStaleness(d, &p)
 	p.posix = m.posix && p.faults.has("powerloss") && (m.policy(p.Workload).POSIX() || !learned.failsPOSIX) && deal(d, "posix", []option[bool]{{true, 3}, {false, 1}})
 	return m.finish(d, p), nil
 }
@@ -297,20 +297,11 @@ func (m *Mix) Learn(index uint64, runDir string) {
 // Longest returns the largest sum of warm-up, faults phase and recovery that Draw can return.
 func (m *Mix) Longest() time.Duration {
 	_, opening := m.lossBoundFaults()
-	longest := cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longestStretched+opening) + cmp.Or(m.fixed.Recovery, m.recovery())
+	longest := cmp.Or(m.fixed.Warmup, warmup) + cmp.Or(m.fixed.Duration, longestStretched+opening) + cmp.Or(m.fixed.Recovery, max(m.recovery(), m.longStaleness()))
 	if len(m.deleting) > 0 {
 		longest += 2 * m.longestAbsence() // with its warm-up and recovery
 	}
 	return longest
-}
-
-// recovery returns a recovery phase that is long enough to check a claim of convergence.
-func (m *Mix) recovery() time.Duration {
-	length := recovery
-	for _, claim := range m.policies() {
-		length = max(length, claim.Bound(guarantee.CalmForBound))
-	}
-	return length
 }
 
 // withoutKept clears the fields of t that come from Config.Trial.

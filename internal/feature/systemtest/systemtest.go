@@ -3,6 +3,7 @@ package systemtest
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -10,7 +11,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Containers returns the docker world. It is nil unless the program imports rashomontest/containers, which
@@ -27,7 +27,8 @@ func Advice(claim history.Claim, result checker.Result) (rows []summary.Row) {
 	if failed && slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return slices.Contains(tooSlow, v.Anomaly) }) {
 		add("--recovery-timeout is System.Timeouts.Recovery")
 	}
-	if result.Statistics.Settling < 0 && (undecided || failed && policy.Of(claim).MayBeLate()) {
+	advisesWaiting := func(v anomaly.Violation) bool { return strings.Contains(v.Sentence, "--settle-timeout") }
+	if result.Statistics.Settling < 0 && (undecided || failed && slices.ContainsFunc(result.Foremost(claim), advisesWaiting)) {
 		add("--settle-timeout is System.Timeouts.Settle")
 	}
 	if undecided && result.Verdict == checker.Unknown {

@@ -45,6 +45,16 @@ func (o *Object) firstSeen(u *Update) time.Duration {
 	return first
 }
 
+// Done returns a time by which an update had taken effect. That is its acknowledgement or, if its outcome is unknown, the
+// first read of a value that only it wrote. It is history.Never if there was neither.
+func (o *Object) Done(u *Update) time.Duration {
+	sameValue := func(other *Update) bool { return other != u && !other.Removes && other.Value == u.Value }
+	if u.Complete != history.Never || u.Removes || o.Shape != Register || slices.ContainsFunc(o.Updates, sameValue) {
+		return u.Complete
+	}
+	return o.firstSeen(u)
+}
+
 // An origin sums up the updates that a read of a register may have returned.
 type origin struct {
 	// first is the write that was invoked first. It is nil if there is none, or if the read found nothing.

@@ -25,3 +25,6 @@ const KnownPrefix = "known finding: "
 
 // StartsAtOnce is the name of a promise that is never required, and is listed only if a run breaks it.
 const StartsAtOnce = "the cluster starts without restarts"
+
+// Unchecked is the text of the caveat for a named promise that was not checked.
+const Unchecked = "some promises were not checked"

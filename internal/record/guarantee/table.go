@@ -85,6 +85,8 @@ const (
 	HealthyPhase
 	// CalmForBound is a period without faults that is longer than the bound.
 	CalmForBound
+	// OldUpdates are read again when they are older than the bound.
+	OldUpdates
 	// FaultsApart are faults whose starts and ends are further apart than the bound.
 	FaultsApart
 )
@@ -151,7 +153,7 @@ func table[F any]() []row[F] {
 		session("writes follow reads"),
 		{Rules{
 			Name: "stale by at most a time", Prefix: staleBy, Bound: Duration, Example: "500ms",
-			Workloads: readable,
+			Workloads: readable, Needs: OldUpdates,
 		}, Checks[F].Staleness},
 		{Rules{
 			Name: "stale by at most some versions", Prefix: staleBy, Bound: Versions, Example: "2 versions",
@@ -176,7 +178,7 @@ func table[F any]() []row[F] {
 		{Rules{
 			Name: "linearizable when healthy", Bare: true,
 			Allows: Failover, Limits: true,
-			Needs: HealthyPhase,
+			Needs: Agreement | HealthyPhase,
 		}, Checks[F].WhenHealthy},
 		{Rules{
 			Name: "loses at most", Prefix: "loses at most ", Bound: Duration, Example: "3s",

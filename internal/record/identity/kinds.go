@@ -50,6 +50,32 @@ func Before(run *history.Run, at time.Duration) (kinds []Kind) {
 	return slices.Compact(kinds)
 }
 
+// PossibleFrom returns the first time by which events of all the needed kinds had begun, or history.Never.
+func PossibleFrom(run *history.Run, needed []Kind) time.Duration {
+	first := history.Never
+	for _, e := range append([]history.Event{{}}, run.Events...) {
+		if at := max(e.Time-e.Took, 1); at < first && Include(Before(run, at), needed) {
+			first = at
+		}
+	}
+	return first
+}
+
+// Hit reports whether an event of one of the kinds had affected the node by a time.
+func Hit(run *history.Run, kinds []Kind, node string, at time.Duration) bool {
+	restarts := slices.Contains(kinds, Restart)
+	return restarts && run.Manifest.Age > 0 || slices.ContainsFunc(run.Events, func(e history.Event) bool {
+		switch {
+		case e.Time-e.Took > at:
+			return false
+		case e.Type == history.Inject:
+			needed := slices.ContainsFunc(KindsOf(e.Of()), func(k Kind) bool { return slices.Contains(kinds, k) })
+			return needed && (len(e.Nodes) == 0 || slices.Contains(e.Nodes, node))
+		}
+		return restarts && e.Type == history.Restart && e.Took > 0
+	})
+}
+
 // Include reports whether the kinds include all that are needed.
 func Include(kinds, needed []Kind) bool {
 	return !slices.ContainsFunc(needed, func(k Kind) bool { return !slices.Contains(kinds, k) })

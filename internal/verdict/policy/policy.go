@@ -134,6 +134,18 @@ func (p Policy) Reason(finding string) string {
 	return xslices.Find(p.known, func(k identity.Known) bool { return k.Text == finding }).Reason
 }
 
+// Only returns the policy without the guarantees whose indices are not kept.
+func (p Policy) Only(keep func(i int) bool) Policy {
+	all := p.guarantees
+	p.guarantees = nil
+	for i, g := range all {
+		if keep(i) {
+			p.guarantees = append(p.guarantees, g)
+		}
+	}
+	return p
+}
+
 // OnlyExceptions returns linearizability with the policy's exceptions.
 func (p Policy) OnlyExceptions() Policy { return Policy{allow: p.allow, forbid: p.forbid} }
 

@@ -88,8 +88,7 @@ func isHollow(run *history.Run, result checker.Result, name string) bool {
 	lossy := result.LostCommits.Certain > 0
 	switch {
 	case name == history.LinearizableWrites: // Blind writes are always linearizable, even if they are lost.
-		swapped := func(o history.Operation) bool { return o.Kind == history.CompareAndSet && o.Outcome == history.OK }
-		return lossy || !slices.ContainsFunc(run.History.Operations, swapped)
+		return lossy
 	case OfSessions(name): // A session ends when its client moves or times out, just before it would see an older state.
 		return lossy || run.Manifest.LeaderOnly
 	}

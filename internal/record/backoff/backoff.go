@@ -45,6 +45,9 @@ type fault struct {
 	least time.Duration // until the connections resume
 }
 
+// Applies reports whether connections back off in the named world. The proxies of the process world resume at once.
+func Applies(world string) bool { return world != "process" }
+
 // NewTracker returns a tracker for a cluster of these nodes.
 func NewTracker(nodes []cluster.Node) *Tracker {
 	return &Tracker{hosts: append(slices.Clone(nodes), cluster.Clients), paths: map[path]*outage{}, inForce: map[int]fault{}}

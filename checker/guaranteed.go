@@ -1,0 +1,79 @@
+package checker
+
+import (
+	"fmt"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/weaker"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+)
+
+// guaranteed returns a promise for each guarantee of the claim, from its finding.
+//
+// A guarantee that the run did not exercise lets it pass, unless the finding needs evidence. So does one that does not
+// apply to the workload, unless the claim has nothing else to check, or would not allow the violations without it.
+func (r *Result) guaranteed(claim policy.Policy, findings []weaker.Finding) (promises Promises) {
+	applicable := claim.Only(func(i int) bool { return findings[i].Inapplicable == "" })
+	checksOthers := claim.ExpectsSome() || len(applicable.Guarantees()) > 0
+	for i, g := range claim.Guarantees() {
+		f := findings[i]
+		p := r.promiseFrom(claim, g, f)
+		switch {
+		case f.IsUnexercised():
+			p.Required = f.Needed
+		case f.Inapplicable == "" || f.Broken:
+		case !checksOthers:
+			p.Required = true
+		default:
+			with := claim.Only(func(k int) bool { return k == i || findings[k].Inapplicable == "" })
+			v := xslices.Find(r.Violations, func(v anomaly.Violation) bool { return with.AllowsViolation(v) && !applicable.AllowsViolation(v) })
+			if v.Anomaly != "" {
+				p.require(fmt.Sprintf("the run has a violation that only this guarantee allows (%s)", v.Anomaly))
+			}
+		}
+		promises = append(promises, p)
+	}
+	return promises
+}
+
+// promiseFrom returns the promise of one guarantee. It is not required if the run had no occasion to break it.
+func (r *Result) promiseFrom(claim policy.Policy, g guarantee.Guarantee, f weaker.Finding) Promise {
+	p := pending(g.Text)
+	p.Named = true
+	_, reason := f.Verdict()
+	switch {
+	case f.Violation != nil && f.Violation.Known != "":
+		p.waive(brokenByKnown)
+	case f.Broken && claim.Excuses(g, r.Violations):
+		p.hold(r.Statistics.OK, "operation")
+		p.Detail = "apart from the allowed anomalies"
+	case f.Broken:
+		p.refute()
+	case f.Holds():
+		p.hold(f.Evidence, "operation")
+		p.Detail = f.Detail
+	case f.IsUnexercised(), f.Inapplicable != "":
+		p.waive(reason)
+	default:
+		p.doubt(reason)
+	}
+	return p
+}
+
+// require keeps a run from passing without a promise that its workload cannot check.
+func (p *Promise) require(because string) {
+	p.Required, p.Unexercised = true, false
+	p.Detail = because + ", but " + p.Detail + "; give this workload a claim of its own"
+}
+
+// requireLossLimits is for a run with a loss that no failover explains. The claim does not allow that if it limits the
+// loss, even by a guarantee that does not apply to the workload.
+func (promises Promises) requireLossLimits(claim policy.Policy, findings []weaker.Finding, loss string) {
+	for i, g := range claim.Guarantees() {
+		if g.LimitsLoss && findings[i].Inapplicable != "" && !promises[i].Required && !claim.AllowsByName(anomaly.LostCommit) {
+			promises[i].require(loss)
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package trial
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/statistics"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
+)
+
+// Untested returns what a history could not show, whether it is a trial's or imported.
+func Untested(run *history.Run, s statistics.Statistics, counter *counts.Counter) (caveats counts.Caveats) {
+	if run.Manifest.Replayed { // a shrunk run keeps only what its violation needs
+		return nil
+	}
+	for _, kind := range slices.Sorted(maps.Keys(s.Kinds)) {
+		if s.Kinds[kind].OK == 0 {
+			caveats = append(caveats, counts.Caveat{Text: "some operations never succeeded", Feature: string(kind)})
+		}
+	}
+	if idleDuringFaults(run) {
+		caveats = append(caveats, counts.Caveat{Text: "no operation succeeded while a fault was active"})
+	}
+	if counter != nil && mayHideDuplicate(run) {
+		caveats = append(caveats, counts.Caveat{Text: "updates with unknown outcomes could hide one that was applied twice", Feature: string(history.Increment)})
+	}
+	return caveats
+}
+
+// idleDuringFaults reports whether operations were tried during the faults, and none was answered before their end.
+func idleDuringFaults(run *history.Run) (idle bool) {
+	faults := xslices.Filter(incident.Until(run.Events, history.Never), func(f incident.Incident) bool { return f.Type == history.Inject })
+	if len(faults) == 0 {
+		return false
+	}
+	for o := range run.History.Each() {
+		for _, f := range faults {
+			end := f.End
+			if f.Heal != nil {
+				end -= f.Heal.Took
+			}
+			if o.Invoke < f.Time || o.Invoke >= end || kvop.IsLocal(o.Kind) {
+				continue
+			}
+			if o.Answered() && o.Complete < end {
+				return false
+			}
+			idle = true
+		}
+	}
+	return idle
+}
+
+// mayHideDuplicate reports whether a counter was read to be more than its acknowledged increments, or one was decreased,
+// while others had unknown outcomes. A check must then assume that those took effect.
+func mayHideDuplicate(run *history.Run) bool {
+	type total struct {
+		acknowledged, highest int64
+		unknown, decreased    bool
+	}
+	var all []*total
+	totalOf := xslices.ByKey(&all, func(string) *total { return &total{} })
+	for o := range run.History.Each() {
+		switch t := totalOf(o.Key); {
+		case o.Kind == history.Increment && o.Outcome == history.Info:
+			t.unknown = true
+		case o.Kind == history.Increment && o.Outcome == history.OK:
+			t.acknowledged += o.Input.At(0)
+			t.decreased = t.decreased || o.Input.At(0) < 0
+		case o.Outcome == history.OK && o.Output.Len() > 0:
+			t.highest = max(t.highest, o.Output.At(0))
+		}
+	}
+	return slices.ContainsFunc(all, func(t *total) bool { return t.unknown && (t.decreased || t.highest > t.acknowledged) })
+}
