@@ -39,6 +39,9 @@ func claimsFor(w workload) []claim {
 		{name: "every node answers", Claim: history.Claim{Expect: both, Available: history.OnEveryNode}},
 	}
 	for _, g := range matrixGuarantees {
+		if g.text == history.Causal && w.has(registers) {
+			g = guarantee{history.Causal, registers, truth.notSequential, lossAllowed}
+		}
 		claims = append(claims, claim{name: g.text, Claim: history.Claim{Guarantees: []string{g.text}}, needs: g.needs, guarantee: &g})
 	}
 	return claims

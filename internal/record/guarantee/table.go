@@ -107,6 +107,7 @@ var (
 		"the check needs a register, set, counter or kv workload, not a {model} workload",
 	}
 	transactions = Workloads{[]string{"transactions", "bank"}, "the check needs a transactional workload"}
+	ordered      = Workloads{slices.Concat(registers.models, transactions.models), "the check needs a register or transactional workload"}
 	accounted    = Workloads{
 		slices.Concat(registers.models, transactions.models, []string{"set", "counter", "queue", "log", "kv", "watch"}),
 		"the reads of this {model} workload do not show which updates they contain",
@@ -127,6 +128,7 @@ type Checks[F any] interface {
 	WhenHealthy(context.Context, Guarantee) F
 	LosesAtMost(context.Context, Guarantee) F
 	Isolation(context.Context, Guarantee) F
+	Causal(context.Context, Guarantee) F
 }
 
 type row[F any] struct {
@@ -189,7 +191,7 @@ func table[F any]() []row[F] {
 		level("read committed", timeless),
 		level("monotonic atomic view", timeless),
 		level("read atomic", timeless),
-		level("causal", timeless),
+		{Rules{Name: "causal", Bare: true, Allows: Unrefuted, Timeless: true, Workloads: ordered}, Checks[F].Causal},
 		level("snapshot isolation", timeless),
 		level("strong session snapshot isolation", timeless),
 		level("strong snapshot isolation", inRealTime),
