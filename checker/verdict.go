@@ -149,9 +149,11 @@ func (r *Result) implicit(run *history.Run, claim policy.Policy, data dataCheck,
 		promises = append(promises, data.promises(run, claim, unread)...)
 	}
 	if run.IsTrial() {
-		promises = append(promises,
-			counted(claims.Serves, len(run.Members(history.Never)), "node", strings.Join(gaps.Service, " ")),
-			counted(claims.Healthy, len(run.Nodes()), "node", ""))
+		serves := pending(claims.Serves)
+		serves.doubt(strings.Join(gaps.Service, " "))
+		serves.waive(trial.NotAwaited(run))
+		serves.hold(len(run.Members(history.Never)), "node")
+		promises = append(promises, serves, counted(claims.Healthy, len(run.Nodes()), "node", ""))
 	}
 	return promises
 }

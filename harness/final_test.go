@@ -260,14 +260,8 @@ func TestTargetSetsTheSettleTimeout(t *testing.T) {
 
 // Waiting must not turn a broken bound into a pass, and an unbounded promise may use the time.
 func TestSettlingAndConvergence(t *testing.T) {
-	n2Lags := func(node cluster.Node, written time.Duration) time.Duration {
-		if node == "n2" {
-			return written + 5*time.Second
-		}
-		return written
-	}
 	for guarantee, want := range map[string]checker.Conformance{history.Converges: checker.AsClaimed, history.Converges + " within 500ms": checker.NotAsClaimed} {
-		recorded, result := runLate(t, workloads.Set{}, n2Lags, func(trial *harness.Trial) {
+		recorded, result := runLate(t, workloads.Set{}, n2Lags(5*time.Second), func(trial *harness.Trial) {
 			trial.Target.Claim = history.Claim{Expect: []string{"stale read"}, Guarantees: []string{guarantee}}
 		})
 		if result.AsClaimed != want {

@@ -135,7 +135,11 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 			}
 			return try(settings.Values{Replay: dir}, seed)
 		},
-		Control: func(seed uint64) fixcheck.Outcome { return try(control, seed) },
+		Control:  func(seed uint64) fixcheck.Outcome { return try(control, seed) },
+		Promised: fixcheck.Promised(dir),
+		Whole: func(seed uint64) fixcheck.Outcome {
+			return fixcheck.WithFullLoad(dir, func(dir string) fixcheck.Outcome { return try(settings.Values{Replay: dir}, seed) })
+		},
 	}
 	check := runner.Check(t.Context(), before, before.Best().TestRuns(), history.Never)
 	brief.Conclude(check, "the replay has passed", dir)

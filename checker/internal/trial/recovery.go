@@ -242,3 +242,21 @@ func askedInVain(run *history.Run) (gaps []string) {
 	}
 	return gaps
 }
+
+// NotAwaited returns why a run that replays a few operations does not show that the nodes serve again, or "" if it
+// does. Such a run does not wait for them.
+func NotAwaited(run *history.Run) string {
+	if !run.Manifest.Replayed {
+		return ""
+	}
+	if gaps := askedInVain(run); len(gaps) > 0 {
+		return gaps[0]
+	}
+	healed := run.Healed()
+	for o := range run.History.Each() {
+		if o.Invoke >= healed && o.Answered() && !kvop.IsLocal(o.Kind) {
+			return ""
+		}
+	}
+	return "no replayed operation was answered after the faults"
+}

@@ -14,11 +14,14 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/settings"
 )
 
+// lightRate is that of the runs that follow the similar ones, in operations per second.
+const lightRate = 100
+
 // Control returns the settings of the control run for a failure with the given ones: a short, light load without faults.
 func Control(v settings.Values) settings.Values {
 	v.Nemesis, v.Interval, v.Waits = "none", 0, nil
 	v.Concurrency, v.Operations, v.Timeout = 0, 0, 0
-	v.Rate, v.Duration = 100, time.Second
+	v.Rate, v.Duration = lightRate, time.Second
 	return v
 }
 
@@ -29,6 +32,9 @@ func OutcomeOf(result checker.Result, m history.Manifest, only anomaly.Name, err
 		o.Thin = "the run was shrunk"
 	}
 	for _, p := range result.PromisesFor(m.Claim) {
+		if p.Status == checker.NotChecked {
+			o.NotChecked = append(o.NotChecked, p.Name)
+		}
 		switch {
 		case p.Required && p.Status == checker.Broken && only == "" && len(o.Failures) == 0:
 			o.Unchecked = fmt.Errorf("%q is broken, but no violation was recorded", p.Name)

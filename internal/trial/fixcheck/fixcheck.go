@@ -167,6 +167,8 @@ type Check struct {
 	Err       error
 	// Idle says why the control run did not show that the system works.
 	Idle string
+	// Unchecked says why one of the original run's promises was not checked.
+	Unchecked string
 	// Uncounted means that nothing was counted before the change, so the check can only find the bug again.
 	Uncounted   bool
 	Interrupted bool
@@ -181,7 +183,7 @@ func (c Check) Passed() bool {
 
 // clean reports whether no run has failed, most have passed, and the system does some work.
 func (c Check) clean() bool {
-	return c.Now.Failed == 0 && c.Undecided < c.Now.Runs && c.Idle == ""
+	return c.Now.Failed == 0 && c.Undecided < c.Now.Runs && c.Idle+c.Unchecked == ""
 }
 
 func (c Check) counts() string {
@@ -224,6 +226,8 @@ func (c Check) String() string {
 		return "the check of the fix was interrupted: " + c.Progress()
 	case c.Idle != "":
 		return "a fix is not confirmed, because a run without faults tested too little: " + c.Idle
+	case c.Unchecked != "":
+		return "a fix is not confirmed, because " + c.Unchecked
 	case c.Err != nil && c.Undecided >= c.Now.Runs:
 		return fmt.Sprintf("a fix is not confirmed: %s (%v)", counts, c.Err)
 	}
@@ -232,7 +236,7 @@ func (c Check) String() string {
 
 // Advice says how a test whose saved failure is in dir can pass although its check cannot decide.
 func (c Check) Advice(dir string) string {
-	if c.Idle != "" {
+	if c.Idle+c.Unchecked != "" {
 		return "make the system serve requests again"
 	}
 	if c.Uncounted {

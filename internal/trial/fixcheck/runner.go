@@ -49,6 +49,8 @@ type Outcome struct {
 	// Unchecked names a promise that the run could not decide. Thin says why it may have tested too little.
 	Unchecked error
 	Thin      string
+	// NotChecked has the names of all promises that it did not check, including those that it could not exercise.
+	NotChecked []string
 	// Release disposes of the run's files. Keep is true for the first run of a check that fails.
 	Release func(keep bool)
 }
@@ -66,6 +68,9 @@ type Runner struct {
 	Virtual  bool
 	// Control runs a control run.
 	Control func(seed uint64) Outcome
+	// Whole runs the failure's faults with a full load, if no similar run has checked one of Promised.
+	Whole    func(seed uint64) Outcome
+	Promised []string
 	// OnlyRedrawn is for a failure of which only the seed was saved.
 	OnlyRedrawn bool
 	// Show, if not nil, displays a status until hide is called.
@@ -154,7 +159,7 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 		most = min(most, max(check.Before.Runs, usualRuns))
 	}
 	check.planned = check.Before.passesNeeded(most)
-	thin := 0
+	thin, unchecked := 0, slices.Clone(r.Promised)
 	r.loop(ctx, &before, 0, func(started int) (redrawn, more bool) {
 		took, decided := time.Since(began), check.Failure != "" || check.Before.ConfirmedBy(started-check.Undecided)
 		done := decided && (started >= min(check.Before.Runs, usualRuns) || took > moreRunsLimit || check.Now.Failed >= maxCheckFailures)
@@ -168,6 +173,7 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 		if o.Thin != "" {
 			thin++
 		}
+		unchecked = slices.DeleteFunc(unchecked, func(name string) bool { return !slices.Contains(o.NotChecked, name) })
 		check.Now.Add(len(o.Failures) > 0)
 		keep = len(o.Failures) > 0 && check.Failure == ""
 		if keep {
@@ -177,6 +183,9 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 	}, func() string { return "checking the fix: " + check.Progress() })
 	if check.Passed() && 2*thin > check.Now.Runs {
 		r.control(ctx, &check, before.Seed)
+	}
+	if check.Passed() && thin > 0 && len(unchecked) > 0 && ctx.Err() == nil {
+		r.checkWhole(&check, before.Seed, unchecked[0])
 	}
 	check.Interrupted = ctx.Err() != nil
 	return check

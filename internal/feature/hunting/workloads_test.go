@@ -1,0 +1,24 @@
+package hunting
+
+import (
+	"testing"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
+)
+
+func TestEvidenceCountsForItsOwnWorkload(t *testing.T) {
+	trial := func(converges, enough checker.PromiseStatus) checker.Promises {
+		return checker.Promises{{Name: "converges", Named: true, Status: converges}, {Name: claims.TestedEnough, Required: true, Status: enough}}
+	}
+	tally := workloadTally{}
+	tally.add("register", 1, trial(checker.NotChecked, checker.Held))
+	tally.add("register", 2, trial(checker.Held, checker.Held))
+	tally.add("counter", 3, trial(checker.NotChecked, checker.Held))
+	tally.add("set", 4, trial(checker.Held, checker.NotChecked))
+	got := tally.refine(counts.Caveats{{Text: claims.Unchecked, Feature: "converges"}}).String()
+	if want := `"converges" was not checked for some workloads (counter); no trial of some workloads tested enough (set)`; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
