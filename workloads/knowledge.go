@@ -6,6 +6,14 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
+// neverWritten is what a probe expects. A probe is a compare-and-set on a key that is probably missing. The value fits
+// in 32 bits, and is neither 0 nor -1, which some systems use for "missing" or "any".
+const neverWritten = 999_999_999
+
+func isProbe(o *history.Operation) bool {
+	return o.Kind == history.CompareAndSet && o.Input.Len() > 0 && o.Input.At(0) == neverWritten
+}
+
 // registerKnowledge is the value that any client last saw under each active key. A compare-and-set that expects
 // only what its own node has shown could always fail legally at a node that lags behind.
 type registerKnowledge struct {
@@ -14,6 +22,9 @@ type registerKnowledge struct {
 	mu         sync.Mutex
 	generation int
 	values     map[string]int64
+	probed     bool // in this generation
+	// probeBalance is the number of probes that were answered, minus those of unknown outcome.
+	probeBalance int
 }
 
 // learn notes what an operation, which may be nil, has shown. It forgets the keys of earlier generations.
@@ -21,18 +32,33 @@ func (k *registerKnowledge) learn(operation *history.Operation, generation int) 
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.values == nil || generation > k.generation {
-		k.values, k.generation = map[string]int64{}, generation
+		k.values, k.generation, k.probed = map[string]int64{}, generation, false
+	}
+	switch {
+	case operation == nil || !isProbe(operation):
+	case operation.Answered():
+		k.probeBalance++
+	case operation.Outcome == history.Info:
+		k.probeBalance--
 	}
 	if value, ok := seen(operation); ok {
 		k.values[operation.Key] = value
 	}
 }
 
-func (k *registerKnowledge) value(key string) (value int64, ok bool) {
+// expected returns the value that a compare-and-set of the key should expect, or false if there is none.
+func (k *registerKnowledge) expected(key string) (value int64, ok bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	value, ok = k.values[key]
-	return value, ok
+	if value, ok = k.values[key]; ok {
+		return value, true
+	}
+	// A system may answer every probe with a server error or a timeout. More of those would look like an outage.
+	if k.probed || k.probeBalance < 0 {
+		return 0, false
+	}
+	k.probed = true
+	return neverWritten, true
 }
 
 // seen returns the value that the operation left or found.

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
@@ -62,7 +63,8 @@ func (m *Mismatch) Error() string {
 // check is near-linear. Keys rotate: a new generation of Keys is written every
 // KeyLife, and old ones are only read. So each key's history stays small, a
 // value that a failover loses is not covered up by later writes, and replicas
-// that lag far behind are still asked about what they missed.
+// that lag far behind are still asked about what they missed. One compare-and-set
+// in each generation goes to a key that has no known value, and must not swap.
 type Register struct {
 	Keys    int           // written at the same time; default 5
 	KeyLife time.Duration // default 2 s
@@ -130,9 +132,12 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 	}))
 	compareAndSet := harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		key := active(turn)
-		old, ok := known.value(key)
+		old, ok := known.expected(key)
 		if !ok {
 			return history.Operation{Kind: history.Read, Key: key}, true // to have something to expect
+		}
+		if old == neverWritten {
+			turn.At = turn.Now // before a write gets there
 		}
 		return history.Operation{Kind: history.CompareAndSet, Key: key, Input: history.Ints(old, fresh())}, true
 	})
@@ -226,7 +231,7 @@ func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
 	if partial, ok := capability.OnlyReadsAndWrites(client); ok {
 		client = withoutSwap{partial}
 	}
-	return bind(Register{}.Name(), client, func(ctx context.Context, register RegisterClient, operation history.Operation) (history.Value, error) {
+	invoke, err := bind(Register{}.Name(), client, func(ctx context.Context, register RegisterClient, operation history.Operation) (history.Value, error) {
 		switch operation.Kind {
 		case history.Read:
 			value, found, err := register.Read(ctx, operation.Key)
@@ -253,6 +258,25 @@ func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
 		}
 		return history.Value{}, noOperation(operation)
 	})
+	if err != nil {
+		return nil, err
+	}
+	return withoutProbeOutputs(invoke), nil
+}
+
+// withoutProbeOutputs drops what a refused probe claims to have seen. Servers describe a missing key in many ways, such
+// as 0 or "none", which a client may pass on as if it were a value.
+func withoutProbeOutputs(invoke harness.Invoke) harness.Invoke {
+	return func(ctx context.Context, operation history.Operation) (history.Value, error) {
+		output, err := invoke(ctx, operation)
+		if !isProbe(&operation) {
+			return output, err
+		}
+		if unparsed, ok := errors.AsType[*corrupt.Error](err); ok {
+			err = errors.New(unparsed.Detail)
+		}
+		return history.Value{}, err
+	}
 }
 
 // withoutSwap completes a client that has no CompareAndSet. The harness issues none for it.
