@@ -116,7 +116,7 @@ func (m Model) forms(v anomaly.Violation) []model.Form {
 			Init: func() any { return []int64(nil) },
 			Step: func(state, input, output any) (bool, any) {
 				call, answer := input.(Call), output.(Answer)
-				if answer.Outcome == history.Fail && call.Kind != history.CompareAndSet {
+				if answer.Outcome == history.Fail && !history.Kinds(nil).Of(call.Kind).Compares {
 					return true, state // it took no effect, and says nothing
 				}
 				return step(state.([]int64), call, answer, v.Elements)
@@ -136,6 +136,7 @@ var steps = map[string]func(held []int64, call Call, answer Answer, elements []i
 
 func stepRegister(held []int64, call Call, answer Answer, _ []int64) (bool, []int64) {
 	given := call.Input.Ints()
+	last := max(len(given)-1, 0) // what precedes the new value is expected
 	switch {
 	case call.Kind == history.Write, call.Kind == history.Delete:
 		return true, given
@@ -144,9 +145,9 @@ func stepRegister(held []int64, call Call, answer Answer, _ []int64) (bool, []in
 	case answer.Outcome == history.Fail && !answer.Output.IsNone():
 		return slices.Equal(held, answer.Output.Ints()), held
 	case answer.Outcome == history.Fail:
-		return !slices.Equal(held, given[:1]), held
+		return !slices.Equal(held, given[:last]), held
 	}
-	return slices.Equal(held, given[:1]), given[1:]
+	return slices.Equal(held, given[:last]), given[last:]
 }
 
 func stepCounter(held []int64, call Call, answer Answer, _ []int64) (bool, []int64) {

@@ -19,11 +19,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// Register is the model of registers: read, write, compare-and-set and delete, each key
-// by itself.
+// Register is the model of registers: read, write, compare-and-set, create-if-absent
+// and delete, each key by itself.
 var Register = Model{
 	name:    "register",
-	kinds:   []history.Kind{history.Read, history.Write, history.CompareAndSet, history.Delete},
+	kinds:   []history.Kind{history.Read, history.Write, history.CompareAndSet, history.CreateIfAbsent, history.Delete},
 	engines: []Engine{Zones, Search, Porcupine},
 	packed:  true,
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {

@@ -66,6 +66,11 @@ type sources struct {
 	shared    map[content]bool               // several processes write it
 }
 
+// sourceKinds are the updates whose effect another operation can observe.
+var sourceKinds = []history.Kind{
+	history.Write, history.CompareAndSet, history.CreateIfAbsent, history.Delete, history.Add, history.Enqueue, history.Append,
+}
+
 func newSources(run *history.Run, versioned bool) *sources {
 	s := &sources{versioned, marks.InitialWrites(run.History), map[content]*history.Operation{}, map[content]bool{}}
 	// A compare-and-set of unknown outcome counts only once the value that it expects does.
@@ -78,7 +83,7 @@ func newSources(run *history.Run, versioned bool) *sources {
 		case o.Kind == history.CompareAndSet && o.Outcome == history.Info:
 			expected := content{key: o.Key, value: o.Input.At(0)}
 			waiting[expected] = append(waiting[expected], o)
-		case slices.Contains([]history.Kind{history.Write, history.CompareAndSet, history.Delete, history.Add, history.Enqueue, history.Append}, o.Kind):
+		case slices.Contains(sourceKinds, o.Kind):
 			updates = append(updates, o)
 		}
 	}
@@ -118,9 +123,11 @@ func (s *sources) lacking(operations []history.Operation) (history.Operation, co
 func (s *sources) observed(o *history.Operation) (contents []content) {
 	var values []int64
 	switch output := o.Output.Ints(); {
-	case o.Kind == history.CompareAndSet && o.Outcome == history.Fail && !s.versioned:
+	case o.Outcome == history.Fail && history.Kinds(nil).Of(o.Kind).Compares && !s.versioned:
 		values = output
 	case o.Outcome != history.OK:
+	case o.Kind == history.CreateIfAbsent && s.initial[o.Key].Kind != "":
+		return []content{{key: o.Key, absent: true}}
 	case o.Kind == history.CompareAndSet:
 		values = o.Input.Ints()[:1]
 	case o.Kind == history.Read:

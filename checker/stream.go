@@ -24,7 +24,7 @@ const StreamLimit = 100_000
 // It is told of the events through Invoke and Complete, in the order of their
 // times and, of one moment, invocations first. It needs registers whose values
 // are not written twice, and is off for a key once it sees one that is, or a delete.
-// A failed compare-and-set that does not tell what it saw says nothing to it.
+// A failed compare-and-set or create that does not tell what it saw says nothing to it.
 //
 // What it finds is an alarm. The verdict, with its witness, is Check's, on the
 // recorded history.
@@ -108,7 +108,7 @@ func (s *Stream) Invoke(o *history.Operation) {
 	}
 	step := &stream.Step{Process: o.Process, Node: o.Node, Kind: o.Kind, Call: o.Invoke}
 	switch o.Kind {
-	case history.Write:
+	case history.Write, history.CreateIfAbsent:
 		step.New = o.Input.At(0)
 	case history.CompareAndSet:
 		step.Expected, step.New = o.Input.At(0), o.Input.At(1)
@@ -192,7 +192,7 @@ func newAlarm(key string, at time.Duration, c *stream.Contradiction) *Alarm {
 		a.Anomaly = anomaly.DoubleSwap
 	case c.Why == stream.Circular:
 		a.Anomaly = anomaly.Disorder
-	case proof.Kind == history.CompareAndSet && proof.Outcome == history.OK:
+	case history.Kinds(nil).Of(proof.Kind).Compares && proof.Outcome == history.OK:
 		a.Anomaly = anomaly.LostCommit
 	case proof.Kind == history.Write:
 		a.Anomaly = anomaly.Disorder
@@ -209,7 +209,7 @@ func operation(key string, step *stream.Step) history.Operation {
 		o.Complete = step.Ret
 	}
 	switch step.Kind {
-	case history.Write:
+	case history.Write, history.CreateIfAbsent:
 		o.Input = history.Ints(step.New)
 	case history.CompareAndSet:
 		o.Input = history.Ints(step.Expected, step.New)

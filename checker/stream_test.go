@@ -100,7 +100,7 @@ func disagreement(operations []history.Operation) (alarm *Alarm, off, problem st
 // stream can make nothing, say nothing to anybody.
 func told(operations []history.Operation) []history.Operation {
 	for i := range operations {
-		if o := &operations[i]; o.Kind == history.CompareAndSet && o.Outcome == history.Fail && o.Output.Len() == 0 {
+		if o := &operations[i]; history.Kinds(nil).Of(o.Kind).Compares && o.Outcome == history.Fail && o.Output.Len() == 0 {
 			o.Error = "refused"
 		}
 	}
@@ -117,7 +117,7 @@ func TestStreamAgreesWithPorcupine(t *testing.T) {
 	for worker := range uint64(runtime.GOMAXPROCS(0)) {
 		workers.Go(func() {
 			for seed := worker; seed < n && !t.Failed(); seed += uint64(runtime.GOMAXPROCS(0)) {
-				operations := told(simulate.Universe{Unique: true, Size: 14}.Draw(rand.New(rand.NewPCG(seed, 11))))
+				operations := told(simulate.Universe{Unique: true, Creates: seed%3 == 0, Size: 14}.Draw(rand.New(rand.NewPCG(seed, 11))))
 				alarm, off, problem := disagreement(operations)
 				if problem != "" {
 					t.Errorf("seed %d: %s\n%s", seed, problem, script.List(operations))
@@ -145,7 +145,7 @@ func TestStreamAgreesWithPorcupine(t *testing.T) {
 func TestStreamAgreesWithCheck(t *testing.T) {
 	alarms, decided := 0, 0
 	for seed := range uint64(2000) {
-		operations := told(simulate.Universe{Unique: true, Size: 60}.Draw(rand.New(rand.NewPCG(seed, 13))))
+		operations := told(simulate.Universe{Unique: true, Creates: seed%3 == 0, Size: 60}.Draw(rand.New(rand.NewPCG(seed, 13))))
 		s := NewStream()
 		follow(s, occurrences(operations))
 		run := &history.Run{History: history.History{Operations: operations}}

@@ -9,6 +9,10 @@ import (
 // also succeeds if there is no value.
 const Delete Kind = "delete"
 
+// CreateIfAbsent writes the value in its Input to a register that has none. It is a CompareAndSet that expects
+// absence: one that fails without an Error found a value, and may have that as its Output.
+const CreateIfAbsent Kind = "create-if-absent"
+
 // Remove takes the element in its Input out of a set. It also succeeds if the set does not have it.
 const Remove Kind = "remove"
 
@@ -43,7 +47,8 @@ type Meaning struct {
 	// back, which only a leader can do.
 	Grants bool `json:"grants,omitempty"`
 	// Compares: its input is the value that it expects, and a new one; one that fails
-	// has changed nothing, and outputs what it saw, where the system tells.
+	// has changed nothing, and outputs what it saw, where the system tells. A
+	// CreateIfAbsent expects no value, so its input is only the new one.
 	Compares bool `json:"compares,omitempty"`
 	// Input is how many integers it takes, Output how many it returns at most; or Any.
 	Input  int `json:"input,omitempty"`
@@ -82,6 +87,8 @@ var builtIn = Kinds{
 		Words: Words{Did: "wrote {object} = {input}", Had: "{object} = {input}", Asked: "write of {object} = {input}"}},
 	CompareAndSet: {Object: "register", Updates: true, Compares: true, Input: 2, Output: 1,
 		Words: Words{Did: "swapped {object} from {expected} to {new}", Had: "the swap of {object} from {expected} to {new}", Asked: "swap of {object} from {expected} to {new}", Made: "wrote"}},
+	CreateIfAbsent: {Object: "register", Updates: true, Compares: true, Input: 1, Output: 1, Jepsen: "cas",
+		Words: Words{Did: "created {object} = {input}", Had: "the create of {object} = {input}", Asked: "create of {object} = {input}"}},
 	Delete: {Object: "register", Updates: true,
 		Words: Words{Did: "deleted {object}", Had: "the delete of {object}", Asked: "delete of {object}"}},
 	Send:      {Object: "kafka", Updates: true, Input: Any, Output: Any, Words: Words{Did: "sent {output}", Bare: "sent {input}"}},

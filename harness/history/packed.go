@@ -74,8 +74,11 @@ var errNotPacked = errors.New("not a history of registers alone")
 // Operations are nil; else it is read again from its beginning, as ReadHistory does.
 func ReadPacked(r io.ReadSeeker) (History, error) { return ReadOptions{Pack: true}.ReadHistory(r) }
 
-// packedKinds take as many integers as their places tell.
-var packedKinds = [...]Kind{Read, Write, CompareAndSet}
+// packedKinds take as many integers as packedInputs has at their places.
+var (
+	packedKinds  = [...]Kind{Read, Write, CompareAndSet, CreateIfAbsent}
+	packedInputs = [...]int{0, 1, 2, 1}
+)
 
 // The first byte of an event is its sort, and of an invocation the place of its kind in
 // packedKinds in the bits above.
@@ -95,7 +98,7 @@ const longestEvent = 1 + 6*binary.MaxVarintLen64
 func (p *Packed) invoke(op *Operation) error {
 	kind := slices.Index(packedKinds[:], op.Kind)
 	later := p.operations == 0 || op.Invoke > p.last
-	if kind < 0 || !op.Input.IsInts() || op.Input.Len() != kind || !later || op.Invoke == Never {
+	if kind < 0 || !op.Input.IsInts() || op.Input.Len() != packedInputs[kind] || !later || op.Invoke == Never {
 		return errNotPacked
 	}
 	if p.operations == 0 {
@@ -113,7 +116,7 @@ func (p *Packed) invoke(op *Operation) error {
 	key.operations++
 	event := key.event(byte(kind)<<kindBit, op.Invoke, op.Process)
 	event = binary.AppendUvarint(event, p.nodes.number(op.Node))
-	for i := range kind {
+	for i := range packedInputs[kind] {
 		event = key.appendValue(event, op.Input.At(i))
 	}
 	key.put(event)
@@ -215,7 +218,7 @@ func (u *unpacker) add(key *packedKey) {
 			u.open = append(u.open, len(u.operations))
 			u.operations = append(u.operations, Operation{
 				Process: process, Kind: packedKinds[kind], Key: key.name, Invoke: u.time,
-				Node: u.of.nodes.texts[u.number()], Input: u.values(kind),
+				Node: u.of.nodes.texts[u.number()], Input: u.values(packedInputs[kind]),
 			})
 		}
 	}

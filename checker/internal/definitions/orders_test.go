@@ -33,7 +33,12 @@ func (s sample) run(claim history.Claim) *history.Run {
 				operation{Process: 1000 + i, Kind: history.Write, Key: key, Input: history.Ints(s.initial), Outcome: history.OK})
 		}
 	}
-	run.History.Operations = append(run.History.Operations, s.operations...)
+	for _, o := range s.operations {
+		if o.Kind == history.CompareAndSet && o.Input.At(0) == absent { // which is the definition of a create
+			o.Kind, o.Input = history.CreateIfAbsent, history.Ints(o.Input.At(1))
+		}
+		run.History.Operations = append(run.History.Operations, o)
+	}
 	if s.final != history.Never {
 		run.Events = []history.Event{
 			{Type: history.PhaseBegins, Phase: history.Recovery, Time: s.final - recovery},

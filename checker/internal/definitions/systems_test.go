@@ -201,7 +201,7 @@ func (r *registers) swap(o *operation, held int64) {
 	} else if r.strikes(anomaly.Resurrected) {
 		expected, matches = pick(r.simulation, r.states[o.Key]...).value, true
 	}
-	if expected == absent {
+	if expected == absent && r.versioned { // Otherwise it is a create; see sample.run.
 		expected, matches = 77, false
 	}
 	o.Kind, o.Input = history.CompareAndSet, history.Ints(expected, r.value())

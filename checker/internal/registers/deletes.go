@@ -17,6 +17,9 @@ import (
 // is written before all operations, a delete writes it again, and a read of nothing returns it.
 // The two histories have the same linearizations. The value repeats, so zones leaves these keys
 // to the search, which is exact for them. A key with an initial value is absent only after a delete.
+//
+// The same holds for the keys that are created, and a create is a compare-and-set that expects absence.
+// Without a delete the value is written once, so zones decides those keys.
 type rewrite struct {
 	run     history.Run
 	absent  int64
@@ -28,6 +31,17 @@ type rewrite struct {
 const whyDeleted = "a delete makes the initial state recur"
 
 func deletes(o history.Operation) bool { return o.Kind == history.Delete && o.Outcome != history.Fail }
+
+func creates(o history.Operation) bool { return o.Kind == history.CreateIfAbsent }
+
+// withoutCreates returns a run without creates that has the same linearizations, and its rewrite if it needed one.
+func withoutCreates(run *history.Run) (*history.Run, *rewrite) {
+	if !slices.ContainsFunc(run.History.Operations, creates) {
+		return run, nil
+	}
+	r := newRewrite(run)
+	return &r.run, r
+}
 
 func findsNothing(o *history.Operation) bool {
 	return o.Kind == history.Read && o.Outcome == history.OK && o.Output.Len() == 0
@@ -76,8 +90,8 @@ func decideWithDeletes(ctx context.Context, run *history.Run, memory *court.Memo
 func newRewrite(run *history.Run) *rewrite {
 	recorded := run.History.Operations
 	r := &rewrite{run: *run, absent: math.MinInt64, original: map[*history.Operation]*history.Operation{}}
-	used, deleted := map[int64]bool{}, map[string]bool{}
-	r.deleted = deleted
+	used, rewritten := map[int64]bool{}, map[string]bool{}
+	r.deleted = map[string]bool{}
 	initials := marks.InitialWrites(run.History)
 	var first []history.Operation
 	for _, o := range recorded {
@@ -86,8 +100,11 @@ func newRewrite(run *history.Run) *rewrite {
 				used[v] = true
 			}
 		}
-		if deletes(o) && !deleted[o.Key] {
-			deleted[o.Key] = true
+		if deletes(o) {
+			r.deleted[o.Key] = true
+		}
+		if (deletes(o) || creates(o)) && !rewritten[o.Key] {
+			rewritten[o.Key] = true
 			if _, ok := initials[o.Key]; !ok {
 				first = append(first, history.Operation{Kind: history.Delete, Key: o.Key, Invoke: -1, Complete: -1, Outcome: history.OK})
 			}
@@ -103,7 +120,9 @@ func newRewrite(run *history.Run) *rewrite {
 		switch {
 		case o.Kind == history.Delete:
 			o.Kind, o.Input = history.Write, absent
-		case findsNothing(o) && (deleted[o.Key] || initials[o.Key].Kind != ""):
+		case o.Kind == history.CreateIfAbsent:
+			o.Kind, o.Input = history.CompareAndSet, history.Ints(r.absent, o.Input.At(0))
+		case findsNothing(o) && (rewritten[o.Key] || initials[o.Key].Kind != ""):
 			o.Output = absent
 		default:
 			continue
@@ -135,6 +154,7 @@ func (r *rewrite) restore(c confirmed) confirmed {
 	switch {
 	case c.anomaly == anomaly.Disorder:
 		c.told = slices.DeleteFunc(c.told, isNil)
+	case c.anomaly == refused && c.told[0] != nil: // its sentence can do without the initial write
 	case c.told[0] == nil, c.anomaly != anomaly.PhantomRead && c.told[1] == nil:
 		c.anomaly, c.told = anomaly.Disorder, c.witness // the narrower explanation needs the initial write
 	}

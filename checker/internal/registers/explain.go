@@ -32,6 +32,11 @@ func (c confirmed) candidate(key string) model.Candidate {
 	return made
 }
 
+// created reports whether the operation is a create that took effect, or may have.
+func created(o *history.Operation) bool {
+	return o.Kind == history.CreateIfAbsent && o.Outcome != history.Fail
+}
+
 func (c confirmed) text(t sentence.Teller) string {
 	o := c.told[0]
 	switch c.anomaly {
@@ -43,11 +48,14 @@ func (c confirmed) text(t sentence.Teller) string {
 		}
 		return t.Lost(o, c.told[1], "a commit")
 	case anomaly.PhantomRead:
-		if o.Kind == history.Read && o.Output.Len() == 0 {
+		if created(o) || o.Kind == history.Read && o.Output.Len() == 0 {
 			return t.Dated(o) + ", but it had an initial value and no delete had been invoked"
 		}
 		return t.Phantom(o, c.told[1])
 	case anomaly.DoubleSwap:
+		if created(o) {
+			return fmt.Sprintf("%s and %s: both found the key missing, but no delete came between them", t.Dated(o), t.Dated(c.told[1]))
+		}
 		return fmt.Sprintf("%s and %s: both replaced the same write of %d", t.Dated(o), t.Dated(c.told[1]), o.Input.At(0))
 	case anomaly.Resurrected:
 		text := fmt.Sprintf("%s, after %s", t.Dated(o), t.Dated(c.told[1]))
@@ -56,6 +64,12 @@ func (c confirmed) text(t sentence.Teller) string {
 		}
 		return text + ": an overwritten value came back"
 	case refused:
+		if c.told[1] == nil { // a create, and the key had been missing from the start
+			if after := c.told[2]; after != nil {
+				return fmt.Sprintf("%s, but after that %s, and nothing had deleted it", t.Dated(o), t.Dated(after))
+			}
+			return t.Dated(o) + ", but nothing can have written it by then"
+		}
 		text := fmt.Sprintf("%s, after %s", t.Dated(o), t.Dated(c.told[1]))
 		if after := c.told[2]; after != nil {
 			return text + fmt.Sprintf(", and after that %s: the expected value was present", t.Dated(after))

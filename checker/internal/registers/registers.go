@@ -36,19 +36,22 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, engine s
 		return decideWithDeletes(ctx, run, memory, budget, engine)
 	}
 	if run.History.Packed == nil {
-		objects, verdicts, hard := byZones(ctx, run, memory, engine)
-		bySearches(ctx, memory, budget, engine, objects, verdicts, hard)
-		return answerOf(budget, findings(run, objects, verdicts, nil))
+		return answerOf(budget, decideKeys(ctx, run, memory, budget, engine))
 	}
 	all, left := partByPart(ctx, run, memory, engine)
 	if len(left) > 0 {
-		part := partOf(run, left)
-		objects, verdicts, hard := byZones(ctx, part, memory, engine)
-		bySearches(ctx, memory, budget, engine, objects, verdicts, hard)
-		all = append(all, findings(part, objects, verdicts, nil)...)
+		all = append(all, decideKeys(ctx, partOf(run, left), memory, budget, engine)...)
 		slices.SortFunc(all, func(a, b finding) int { return strings.Compare(a.key, b.key) })
 	}
 	return answerOf(budget, all)
+}
+
+// decideKeys decides all keys of a history that is not packed and has no deletes.
+func decideKeys(ctx context.Context, run *history.Run, memory *court.Memory, budget court.Budget, engine string) []finding {
+	rewritten, from := withoutCreates(run)
+	objects, verdicts, hard := byZones(ctx, rewritten, memory, engine)
+	bySearches(ctx, memory, budget, engine, objects, verdicts, hard)
+	return findings(run, objects, verdicts, from)
 }
 
 // partByPart returns what zones and plain candidates tell of a packed history, and the keys
@@ -58,8 +61,9 @@ func partByPart(ctx context.Context, run *history.Run, memory *court.Memory, eng
 	found := make([][]finding, len(parts))
 	court.Parallel(len(parts), func(i int) {
 		part := partOf(run, parts[i])
-		objects, verdicts, _ := byZones(ctx, part, memory, engine)
-		found[i] = findings(part, objects, verdicts, nil)
+		rewritten, from := withoutCreates(part)
+		objects, verdicts, _ := byZones(ctx, rewritten, memory, engine)
+		found[i] = findings(part, objects, verdicts, from)
 	})
 	for _, f := range slices.Concat(found...) {
 		if f.undecided != "" {

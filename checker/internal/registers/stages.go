@@ -284,14 +284,15 @@ func (r *review) checkRefusals(ctx context.Context) bool {
 // expected initial value, so that no stale replica explains it. It returns nil if there is none.
 func (r *review) baselessRefusal() *confirmed {
 	initial := r.operation(0)
-	if initial.Kind != history.Write || initial.Outcome != history.OK || initial.Complete != 0 || initial.Node != "" {
+	if initial.Kind != history.Write || initial.Outcome != history.OK || initial.Complete > 0 || initial.Node != "" {
 		return nil
 	}
 	value, changed := r.steps[0].To, register.Never
 	if i := slices.IndexFunc(r.steps, func(s register.Step) bool { return s.Writes() && s.To != value }); i >= 0 {
 		changed = r.steps[i].Call
 	}
-	i := slices.IndexFunc(r.steps, func(s register.Step) bool { return s.Not && s.From == value && s.Call > 0 && s.Ret < changed })
+	since := r.steps[0].Ret // 0, or earlier in a rewrite
+	i := slices.IndexFunc(r.steps, func(s register.Step) bool { return s.Not && s.From == value && s.Call > since && s.Ret < changed })
 	if i < 0 {
 		return nil
 	}

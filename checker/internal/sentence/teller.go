@@ -109,6 +109,10 @@ func (t Teller) Did(o *history.Operation) string {
 		return t.fill(who+"'s compare-and-set"+Through(o)+" found that {object} was not {expected}", o)
 	case refused:
 		return t.fill(who+"'s failed compare-and-set"+Through(o)+" saw {object} = {output}", o)
+	case o.Kind == history.CreateIfAbsent && o.Outcome == history.Fail && o.Output.IsNone():
+		return t.fill(who+"'s create-if-absent"+Through(o)+" found that {object} existed", o)
+	case o.Kind == history.CreateIfAbsent && o.Outcome == history.Fail:
+		return t.fill(who+"'s failed create-if-absent"+Through(o)+" saw {object} = {output}", o)
 	case o.Outcome == history.Info:
 		return who + " " + t.What(o) + Through(o) + " (outcome unknown)"
 	}

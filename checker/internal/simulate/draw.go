@@ -29,6 +29,9 @@ func Linearizable(operations []history.Operation) bool {
 		Init: func() any { return int64(nothing) },
 		Step: func(state, input, _ any) (bool, any) {
 			held, o := state.(int64), input.(history.Operation)
+			if o.Kind == history.CreateIfAbsent {
+				o.Kind, o.Input = history.CompareAndSet, history.Ints(nothing, o.Input.At(0))
+			}
 			seen := int64(nothing)
 			if o.Output.Len() > 0 {
 				seen = o.Output.At(0)
@@ -58,6 +61,7 @@ type Universe struct {
 	Name     string
 	Unique   bool // no value is written twice, or hardly ever
 	Refusals bool // most compare-and-sets that fail do not tell what they saw
+	Creates  bool // the first operations, and a few others, are creates
 	Size     int  // at most so many operations
 }
 
@@ -66,6 +70,8 @@ var Universes = []Universe{
 	{Name: "unique", Unique: true, Size: 14},
 	{Name: "refusals", Unique: true, Refusals: true, Size: 12},
 	{Name: "repeated", Size: 12},
+	{Name: "creates", Unique: true, Refusals: true, Creates: true, Size: 10},
+	{Name: "repeated creates", Creates: true, Size: 10},
 }
 
 // Draw returns a random history of one key. A real register is simulated with
@@ -136,7 +142,11 @@ func (d *drawing) carryOut(i int, o *history.Operation) {
 		fresh = 98 // two of these are a repetition, which must be noticed
 	}
 	happens := o.Outcome == history.OK || d.IntN(3) > 0
-	if len(d.written) == 0 && d.IntN(50) > 0 {
+	if d.Creates && d.IntN(2+i) < 2 && d.IntN(4) > 0 {
+		d.create(o, fresh, happens)
+		return
+	}
+	if len(d.written) == 0 && !d.Creates && d.IntN(50) > 0 {
 		o.Kind = history.Write // before it there is little to observe
 	}
 	switch o.Kind {
@@ -161,6 +171,22 @@ func (d *drawing) carryOut(i int, o *history.Operation) {
 		}
 	case history.CompareAndSet:
 		d.swap(o, fresh, happens)
+	}
+}
+
+func (d *drawing) create(o *history.Operation, fresh int64, happens bool) {
+	o.Kind, o.Input = history.CreateIfAbsent, history.Ints(fresh)
+	succeeds := d.held.IsNone() != (d.Float64() < d.spoil/2)
+	switch {
+	case succeeds && happens:
+		d.held, d.written = o.Input, append(d.written, fresh)
+	case !succeeds && o.Outcome == history.OK:
+		o.Outcome = history.Fail
+		if d.IntN(10) == 0 {
+			o.Error = "refused" // which says nothing
+		} else if d.IntN(3) == 0 {
+			o.Output = d.held
+		}
 	}
 }
 

@@ -30,6 +30,8 @@
 // have not returned as those of unknown outcome: a contradiction is found with
 // the very event that makes it one, and nothing else is.
 //
+// Absence is a value that was written before all time, and a create is a swap of it.
+//
 // # Contradictions
 //
 // When s(X) has grown, X contradicts another block Y iff f(Y) < s(X) and
@@ -97,9 +99,9 @@ const (
 type Step struct {
 	Process  int
 	Node     string
-	Kind     history.Kind // Read, Write or CompareAndSet
+	Kind     history.Kind // Read, Write, CompareAndSet or CreateIfAbsent
 	Expected int64        // by a CompareAndSet
-	New      int64        // of Write and CompareAndSet
+	New      int64        // of all but Read
 	Call     time.Duration
 
 	Ret     time.Duration // never until it has returned with a known outcome
@@ -122,8 +124,9 @@ type Value struct {
 	Found  bool
 }
 
-func (s *Step) writes() bool { return s.Kind != history.Read }
-func (s *Step) swaps() bool  { return s.Kind == history.CompareAndSet }
+func (s *Step) writes() bool  { return s.Kind != history.Read }
+func (s *Step) creates() bool { return s.Kind == history.CreateIfAbsent }
+func (s *Step) swaps() bool   { return s.Kind == history.CompareAndSet || s.creates() }
 
 // A block is one that is not closed. In the package comment's words, f is
 // first's return and s is last's call.
@@ -144,7 +147,7 @@ type Register struct {
 	// writes holds, by value, the writes that may still be observed: those under
 	// way, those of unknown outcome, and those of the blocks.
 	writes  map[int64]*Step
-	nothing *block // of the observations that there is nothing; nil once closed
+	absence *Step // stands for the write of nothing; nil once it is forgotten
 
 	earliest, latest *block // by f
 
@@ -161,7 +164,8 @@ type Register struct {
 // NewRegister returns a register that holds nothing.
 func NewRegister() *Register {
 	r := &Register{writes: map[int64]*Step{}, horizon: always, second: always}
-	r.nothing = r.begin(always)
+	r.absence = &Step{followed: never, block: r.begin(always)}
+	r.absence.block.oldest = r.absence
 	return r
 }
 
@@ -256,13 +260,10 @@ func (r *Register) conclude(s *Step, at time.Duration) *Contradiction {
 	if s.Outcome == history.Fail && !(s.swaps() && s.Seen.Found) {
 		return nil
 	}
-	if !s.Seen.Found {
-		if r.nothing == nil {
-			return &Contradiction{Unwritten, []*Step{s}}
-		}
-		return r.observed(r.nothing, s)
+	w := r.absence
+	if s.Seen.Found {
+		w = r.writes[s.Seen.Number]
 	}
-	w := r.writes[s.Seen.Number]
 	if w == nil {
 		return &Contradiction{Unwritten, []*Step{s}}
 	}
@@ -276,6 +277,9 @@ func (r *Register) happened(w, s *Step, at time.Duration) *Contradiction {
 		return c
 	}
 	if s != w && s.Call > w.followed {
+		if w == r.absence {
+			return &Contradiction{Overtaken, []*Step{s, w.after}}
+		}
 		return &Contradiction{Overtaken, []*Step{s, w.after, w}}
 	}
 	for before := w.before; before != nil && before.followed == never; before = before.before {
@@ -295,7 +299,10 @@ func (r *Register) attach(w, observer *Step, at time.Duration) *Contradiction {
 		w.block = r.begin(at)
 		w.block.first, w.block.oldest = observer, w
 	} else {
-		before := r.writes[w.Expected]
+		before := r.absence
+		if !w.creates() {
+			before = r.writes[w.Expected]
+		}
 		switch {
 		case before == nil:
 			return &Contradiction{Unwritten, xslices.DistinctPointers(observer, w)}
@@ -311,6 +318,9 @@ func (r *Register) attach(w, observer *Step, at time.Duration) *Contradiction {
 			return &Contradiction{Swapped, xslices.DistinctPointers(observer, w, before.after)}
 		}
 		before.after, w.before, w.block = w, before, before.block
+		if w.creates() {
+			w.block.first = observer
+		}
 	}
 	b := w.block
 	if w.Call > b.s {
@@ -322,9 +332,18 @@ func (r *Register) attach(w, observer *Step, at time.Duration) *Contradiction {
 // trim forgets the values of b whose successors returned before the watermark.
 func (r *Register) trim(b *block) {
 	for w := b.oldest; w.followed < r.watermark; w = b.oldest {
-		delete(r.writes, w.New)
+		r.drop(w)
 		b.oldest = w.after
 		b.oldest.before, w.after = nil, nil
+	}
+}
+
+// drop forgets the value of a write.
+func (r *Register) drop(w *Step) {
+	if w == r.absence {
+		r.absence = nil
+	} else {
+		delete(r.writes, w.New)
 	}
 }
 
@@ -408,11 +427,8 @@ func (r *Register) remove(b *block) {
 	if r.above == b {
 		r.above = b.later
 	}
-	if r.nothing == b {
-		r.nothing = nil
-	}
 	for w := b.oldest; w != nil; w = w.after {
-		delete(r.writes, w.New)
+		r.drop(w)
 	}
 	b.oldest = nil
 }

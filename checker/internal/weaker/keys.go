@@ -139,6 +139,12 @@ func (k *key) step(o *history.Operation, versioned bool) (s register.Step, versi
 		return s, version, o.Outcome == history.OK
 	case o.Kind == history.CompareAndSet && o.Outcome != history.Fail:
 		s.From, s.To = k.number(o.Input.At(0)), k.number(o.Input.At(1))
+	case o.Kind == history.CreateIfAbsent && o.Outcome != history.Fail:
+		s.From, s.To = k.absent(), k.number(o.Input.At(0))
+	case o.Kind == history.CreateIfAbsent && o.Output.Len() > 0:
+		s.From = saw()
+	case o.Kind == history.CreateIfAbsent && o.Error == "":
+		s.Not, s.From = true, k.absent()
 	case o.Kind == history.Read && o.Outcome == history.OK, o.Kind == history.CompareAndSet && o.Output.Len() > 0:
 		s.From = saw()
 	case o.Kind == history.CompareAndSet && o.Error == "":

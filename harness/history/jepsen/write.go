@@ -190,6 +190,8 @@ func inputDatum(o *history.Operation) datum {
 			d.items = append(d.items, datum{kind: keyword, text: name}, integerDatum(o.Input.At(i)))
 		}
 		return d
+	case o.Kind == history.CreateIfAbsent && o.Input.Len() == 1:
+		return datum{kind: vector, items: []datum{{kind: null}, integerDatum(o.Input.At(0))}}
 	case o.Input.Len() == 0:
 		return datum{kind: null}
 	case o.Input.Len() == 1:

@@ -16,13 +16,15 @@ const maxAccounts = 1000
 func (a *Account) Add(client int, op *history.Operation) []*Read {
 	a.added = a.added[:0]
 	if op.Outcome == history.Fail {
-		if op.Kind == history.CompareAndSet && op.Output.Len() == 1 && !a.rules.Versioned { // it reports the value that it found
+		compares := op.Kind == history.CompareAndSet || op.Kind == history.CreateIfAbsent
+		if compares && op.Output.Len() == 1 && !a.rules.Versioned { // it reports the value that it found
 			a.see(a.object(Name{Key: op.Key}), op.Output.At(0), op.Complete)
 		}
 		return nil
 	}
 	switch op.Kind {
-	case history.Write, history.CompareAndSet, history.Add, history.Remove, history.Append, history.Enqueue, history.Increment, history.Transfer:
+	case history.Write, history.CompareAndSet, history.CreateIfAbsent,
+		history.Add, history.Remove, history.Append, history.Enqueue, history.Increment, history.Transfer:
 		a.addUpdate(op)
 	case history.Delete:
 		a.update(op, "", Register, Update{Removes: true})

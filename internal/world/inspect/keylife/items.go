@@ -45,7 +45,7 @@ func accessOf(o *history.Operation) (a access) {
 	}
 	input, output := o.Input.Ints(), o.Output.Ints()
 	switch o.Kind {
-	case history.Write, history.Delete:
+	case history.Write, history.CreateIfAbsent, history.Delete:
 		a.written = first(input)
 	case history.Add, history.Enqueue, history.Append:
 		a.written, a.collects = first(input), true
