@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // A Sampler is a Workload that can be tried before any trial.
@@ -134,6 +135,8 @@ type examiner struct {
 	opened int           // so far
 	values sampledValues
 	silent bool // a watch has delivered nothing, so later ones are not waited for
+
+	creates bool // the client declares history.CreateIfAbsent
 }
 
 func (e *examiner) stamp() time.Duration {
@@ -144,6 +147,7 @@ func (e *examiner) stamp() time.Duration {
 func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 	if keeper, err := e.clients.open(ctx, e.Serving[0]); err == nil { // what clients share stays
 		defer e.clients.shut(keeper)
+		e.creates = slices.Contains(capability.Optional(keeper, checker.Register.String(), nil), history.CreateIfAbsent)
 	}
 	for i, workload := range workloads {
 		if look := &e.Looks[i]; look.Lack == nil {
@@ -210,7 +214,7 @@ func (e *examiner) sample(ctx context.Context, workload Sampler, look *Look) {
 // sample runs the samples and adds their results to the look.
 func (v *visit) sample(ctx context.Context, samples []history.Operation, look *Look, patience map[history.Kind]time.Duration) {
 	for _, operation := range samples {
-		if slices.Contains(v.Target.Lacks, operation.Kind) {
+		if slices.Contains(v.Target.Lacks, operation.Kind) || operation.Kind == history.CreateIfAbsent && !v.creates {
 			continue
 		}
 		if operation.Kind == kv.Events {

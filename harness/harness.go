@@ -334,6 +334,8 @@ type Worker struct {
 	// client declares the optional delete or remove of a built-in workload.
 	Deletes   int
 	CanDelete bool
+	// CanCreate reports whether the client declares the register workload's history.CreateIfAbsent.
+	CanCreate bool
 	// Claim is the target's claim for this workload, and must not be changed. It is nil outside a trial.
 	Claim *history.Claim
 

@@ -14,6 +14,7 @@ import (
 //	Read(ctx context.Context, key string) (value int64, found bool, err error)
 //	Write(ctx context.Context, key string, value int64) error
 //	CompareAndSet(ctx context.Context, key string, old, new int64) (swapped bool, err error) // optional
+//	CreateRegisterIfAbsent(ctx context.Context, key string, value int64) (created bool, err error) // optional
 //	Delete(ctx context.Context, key string) error // optional
 //
 // Package [workloads] has the methods for sets, counters, queues, locks, logs, banks, IDs, transactions,

@@ -17,7 +17,8 @@ type Invoke[C any] func(ctx context.Context, client C, operation history.Operati
 
 // An AnyClient carries out the operations of every workload itself, as harness.Invoke does. It
 // needs none of the workloads' own interfaces.
-// To declare history.Delete or history.Remove, give it the method Implements(history.Kind) bool.
+// To declare history.Delete, history.CreateIfAbsent or history.Remove, give it the method
+// Implements(history.Kind) bool, which must return false for the kinds that it does not know.
 type AnyClient interface {
 	// Serves returns nil if the client knows the operations of the workload.
 	Serves(workload string) error

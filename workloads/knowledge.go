@@ -18,6 +18,7 @@ func isProbe(o *history.Operation) bool {
 // only what its own node has shown could always fail legally at a node that lags behind.
 type registerKnowledge struct {
 	rotation keyRotation
+	races    createRaces
 
 	mu         sync.Mutex
 	generation int

@@ -43,7 +43,7 @@ type RegisterDeleter interface {
 	Delete(ctx context.Context, key string) error
 }
 
-// A Mismatch is what a compare-and-set that did not swap saw instead.
+// A Mismatch is what a compare-and-set that did not swap, or a refused create, saw instead.
 type Mismatch struct {
 	Value int64
 	Found bool
@@ -64,13 +64,15 @@ func (m *Mismatch) Error() string {
 // KeyLife, and old ones are only read. So each key's history stays small, a
 // value that a failover loses is not covered up by later writes, and replicas
 // that lag far behind are still asked about what they missed. One compare-and-set
-// in each generation goes to a key that has no known value, and must not swap.
+// in each generation goes to a key that has no known value, and must not swap. A
+// RegisterCreator also gets a few creates in each generation.
 type Register struct {
 	Keys    int           // written at the same time; default 5
 	KeyLife time.Duration // default 2 s
 	// ReadPercent and CompareAndSetPercent are of all operations, and at most 100
 	// together; the rest are writes. Defaults: 50, and 30 % of what is not read. A
-	// negative one means none, as for systems without a compare-and-set.
+	// negative one means none, as for systems without a compare-and-set. Without
+	// compare-and-sets there are no creates either.
 	ReadPercent, CompareAndSetPercent int
 	// DeletePercent is the share of all operations that are deletes instead of writes; the
 	// default is none. Deletes need a RegisterDeleter. Keys that are deleted are checked by a
@@ -109,6 +111,7 @@ func (r Register) Generators(workers []harness.Worker) []harness.Generator {
 func (r Register) generator(worker harness.Worker, known *registerKnowledge) harness.Generator {
 	byCount := r.rotatesByCount(worker)
 	r = r.defaults().withDeletes(worker.Deletes)
+	creates := worker.CanCreate && r.CompareAndSetPercent > 0
 	random := worker.Rand
 	next := int64(worker.Index) // unique: a worker writes its own residue class
 	fresh := func() int64 {
@@ -138,6 +141,8 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 		}
 		if old == neverWritten {
 			turn.At = turn.Now // before a write gets there
+		} else if creates && known.races.takeExisting(generation(turn)) {
+			return create(key, fresh()), true
 		}
 		return history.Operation{Kind: history.CompareAndSet, Key: key, Input: history.Ints(old, fresh())}, true
 	})
@@ -159,6 +164,9 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 		weighted = append(weighted, harness.Weighted{Weight: r.DeletePercent, Generator: remove})
 	}
 	mix := harness.Mix(random, weighted...)
+	if creates {
+		mix = r.racing(worker, byCount, &known.races, fresh, mix)
+	}
 
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		if byCount {
@@ -212,6 +220,8 @@ func (r Register) Samples(turn int) []history.Operation {
 		{Kind: history.Read, Key: key},
 		{Kind: history.CompareAndSet, Key: key, Input: history.Ints(written, written+1)},
 	}
+	created := registerKey(0, 1+turn) // the second create must be refused
+	samples = append(samples, create(created, written), create(created, written+1))
 	if r.DeletePercent > 0 {
 		key = registerKey(0, 1) // the other keeps its value, to be read back
 		samples = append(samples, history.Operation{Kind: history.Write, Key: key, Input: history.Ints(written)},
@@ -228,6 +238,7 @@ func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
 			return nil, err
 		}
 	}
+	creator, creates := client.(capability.Creator)
 	if partial, ok := capability.OnlyReadsAndWrites(client); ok {
 		client = withoutSwap{partial}
 	}
@@ -245,16 +256,12 @@ func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
 			if deletes {
 				return history.Value{}, deleter.Delete(ctx, operation.Key)
 			}
-		case history.CompareAndSet:
-			swapped, err := register.CompareAndSet(ctx, operation.Key, operation.Input.At(0), operation.Input.At(1))
-			var mismatch *Mismatch
-			switch {
-			case errors.As(err, &mismatch) && mismatch.Found:
-				return history.Ints(mismatch.Value), harness.ErrPrecondition
-			case err == nil && !swapped, errors.As(err, &mismatch):
-				return history.Value{}, harness.ErrPrecondition
+		case history.CreateIfAbsent:
+			if creates {
+				return compared(creator.CreateRegisterIfAbsent(ctx, operation.Key, operation.Input.At(0)))
 			}
-			return history.Value{}, err
+		case history.CompareAndSet:
+			return compared(register.CompareAndSet(ctx, operation.Key, operation.Input.At(0), operation.Input.At(1)))
 		}
 		return history.Value{}, noOperation(operation)
 	})
@@ -262,6 +269,18 @@ func (r Register) Bind(client harness.Client) (harness.Invoke, error) {
 		return nil, err
 	}
 	return withoutProbeOutputs(invoke), nil
+}
+
+// compared converts a client's answer to a conditional update.
+func compared(written bool, err error) (history.Value, error) {
+	var mismatch *Mismatch
+	switch {
+	case errors.As(err, &mismatch) && mismatch.Found:
+		return history.Ints(mismatch.Value), harness.ErrPrecondition
+	case err == nil && !written, errors.As(err, &mismatch):
+		return history.Value{}, harness.ErrPrecondition
+	}
+	return history.Value{}, err
 }
 
 // withoutProbeOutputs drops what a refused probe claims to have seen. Servers describe a missing key in many ways, such

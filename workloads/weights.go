@@ -169,7 +169,7 @@ func (f weights) validateWeights(usual harness.Workload) error {
 	}
 	var known []string
 	for _, o := range usual.(harness.Sampler).Samples(1) {
-		if slices.Contains(known, string(o.Kind)) {
+		if slices.Contains(known, string(o.Kind)) || o.Kind == history.CreateIfAbsent { // Creates have no share of their own.
 			continue
 		}
 		known = append(known, string(o.Kind))

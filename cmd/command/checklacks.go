@@ -21,11 +21,13 @@ var unsampled = []struct {
 	reason   string
 }{
 	{"register", history.CompareAndSet, "the client has none"},
+	{"register", history.CreateIfAbsent, "the client declares none"},
 	{"register", history.Delete, "the client declares none"},
 	{"kv", kv.Compact, "the system reports no revisions"},
 }
 
 // takeLacks removes the optional requests that the client declined from the look, and describes all that it lacks.
+// It also removes the creates that were rightly refused.
 func takeLacks(look *harness.Look) (lacks []string) {
 	works := func(kind history.Kind) bool {
 		return slices.ContainsFunc(look.Operations, func(o history.Operation) bool { return o.Kind == kind && o.Outcome == history.OK })
@@ -35,8 +37,13 @@ func takeLacks(look *harness.Look) (lacks []string) {
 			lacks = append(lacks, fmt.Sprintf("%s: %s (%s)", u.workload, u.kind, u.reason))
 		}
 	}
-	told := map[any]bool{}
+	told, created := map[any]bool{}, map[string]bool{}
 	samples := xslices.Filter(look.Operations[:look.Restart], func(o history.Operation) bool {
+		if o.Kind == history.CreateIfAbsent {
+			refusedRightly := created[o.Key] && o.Outcome == history.Fail && o.Answered()
+			created[o.Key] = o.Outcome == history.OK
+			return !refusedRightly
+		}
 		request, err := kvop.ParseRequest(&o)
 		declined := kvop.IsUnsupported(&o) || o.Outcome == history.Fail && o.Answered()
 		if err != nil || !declined || request.Features() == 0 || o.Kind == kv.Watch && !works(kv.Watch) {

@@ -111,3 +111,24 @@ func TestExaminationRunsOptionalOperations(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyTheSecondCreateMayBeRefused(t *testing.T) {
+	for _, c := range []struct {
+		first, second history.Outcome
+		want          string
+	}{
+		{history.OK, history.Fail, ""},
+		{history.Fail, history.Fail, "create-if-absent failed on n1"},
+		{history.OK, history.Info, "create-if-absent failed on n1"},
+	} {
+		look := harness.Look{Workload: "register", Restart: 3, Operations: []history.Operation{
+			{Kind: history.Read, Node: "n1", Outcome: history.OK},
+			{Kind: history.CreateIfAbsent, Node: "n1", Outcome: c.first},
+			{Kind: history.CreateIfAbsent, Node: "n1", Outcome: c.second},
+		}}
+		takeLacks(&look)
+		if got := strings.Join(failures(look), "\n"); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s, then %s: got %q, want %q", c.first, c.second, got, c.want)
+		}
+	}
+}

@@ -27,6 +27,9 @@ type direct struct {
 	end   context.CancelFunc
 }
 
+// optionalSteps are the operations without which a workload can still run.
+var optionalSteps = []history.Kind{history.CompareAndSet, history.CreateIfAbsent, kv.Delete, kv.Range, kv.Transact, kv.Compact}
+
 // Serves implements workloads.AnyClient. Some operations are optional.
 func (d *direct) Serves(workload string) error {
 	known, err := workloads.ByName(workload)
@@ -39,7 +42,7 @@ func (d *direct) Serves(workload string) error {
 		samples = append(samples, history.Operation{Kind: kv.Get})
 	}
 	for _, o := range samples {
-		if !d.Implements(o.Kind) && !slices.Contains([]history.Kind{history.CompareAndSet, kv.Delete, kv.Range, kv.Transact, kv.Compact}, o.Kind) {
+		if !d.Implements(o.Kind) && !slices.Contains(optionalSteps, o.Kind) {
 			return fmt.Errorf("the target file has no client step for %s", o.Kind)
 		}
 	}

@@ -53,7 +53,7 @@ type file struct {
 	Database        *database         `json:"database,omitempty" jsonschema:"connection settings for a PostgreSQL- or MySQL-compatible database; makes client optional"`
 	Workloads       []string          `json:"workloads,omitempty" jsonschema:"workloads that the client program supports (default: all except kv, watch and lease)"`
 	RequestFields   []string          `json:"request-fields,omitempty" jsonschema:"optional input fields of kv and watch that the client program implements: limit, count_only, revision, progress (default: none)"`
-	Implements      []history.Kind    `json:"implements,omitempty" jsonschema:"optional operations that the client program supports, and that hunts then use: delete, remove (default: none)"`
+	Implements      []history.Kind    `json:"implements,omitempty" jsonschema:"optional operations that the client program supports: delete and remove, which hunts then use, and create-if-absent, which every register trial then uses (default: none)"`
 	Lacks           []history.Kind    `json:"lacks,omitempty" jsonschema:"operations that the client program does not support; only cas is allowed"`
 	Environment     map[string]text   `json:"environment,omitempty" jsonschema:"environment variables of each node"`
 	Files           map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`
@@ -125,7 +125,7 @@ type steps map[history.Kind]*step
 
 // haveRegisters reports whether registers are asked for by the file's own steps.
 func (s steps) haveRegisters() bool {
-	return s[history.Read] != nil || s[history.Write] != nil || s[history.CompareAndSet] != nil
+	return s[history.Read] != nil || s[history.Write] != nil || s[history.CompareAndSet] != nil || s[history.CreateIfAbsent] != nil
 }
 
 // UnmarshalYAML implements yaml.NodeUnmarshaler.
@@ -205,6 +205,9 @@ func inFile(path string, err error) error {
 	return fmt.Errorf("%s: %w", path, err)
 }
 
+// implementable are the operations that a client program gets only if the file lists them under implements.
+var implementable = []history.Kind{history.Delete, history.Remove, history.CreateIfAbsent}
+
 // validate refuses what no trial could use.
 func (f *file) validate() error {
 	switch {
@@ -222,8 +225,8 @@ func (f *file) validate() error {
 		return fmt.Errorf("lacks: invalid value %s (only [cas] is allowed)", f.Lacks)
 	case len(f.Implements) > 0 && f.Client.program == nil:
 		return errors.New("implements: this key applies only to a client program; remove it (an operation with a step is supported)")
-	case slices.ContainsFunc(f.Implements, func(kind history.Kind) bool { return kind != history.Delete && kind != history.Remove }):
-		return fmt.Errorf("implements: invalid value %s (want delete or remove)", f.Implements)
+	case slices.ContainsFunc(f.Implements, func(kind history.Kind) bool { return !slices.Contains(implementable, kind) }):
+		return fmt.Errorf("implements: invalid value %s (want delete, remove or create-if-absent)", f.Implements)
 	case len(f.Nodes) > 0 && f.Compose == "":
 		return errors.New("nodes: this key lists Compose services and requires compose; to set the number of nodes, use \"trial: {nodes: 3}\"")
 	case !slices.Contains([]history.Kind{"", history.Read, history.Write}, f.Ready.word):

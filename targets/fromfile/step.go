@@ -128,7 +128,7 @@ type reply struct {
 }
 
 // refusable are the operations that a system may rightly refuse. A reply of Redis or SQL alone does not say that it has.
-var refusable = []history.Kind{history.CompareAndSet, history.Acquire, history.Release, history.Transfer, history.Commit}
+var refusable = []history.Kind{history.CompareAndSet, history.CreateIfAbsent, history.Acquire, history.Release, history.Transfer, history.Commit}
 
 // The usual answers.
 const (
@@ -136,7 +136,7 @@ const (
 	runAnswer   = `{{.Reply}}`
 	httpAnswer  = `{{if and (lt .Status 300) (or (ne .Status 202) (not .Op))}}ok {{.Reply}}` + // which means "not yet"; of members, the list tells when
 		`{{else if and (eq .Status 404) (eq .Op "read" "get")}}ok` +
-		`{{else if and (eq .Status 409) (eq .Op "write" "cas" "put" "add" "increment" "enqueue" "dequeue" "append" "delete" "remove" "del")}}` +
+		`{{else if and (eq .Status 409) (eq .Op "write" "cas" "create-if-absent" "put" "add" "increment" "enqueue" "dequeue" "append" "delete" "remove" "del")}}` +
 		`unknown: ` + serving.Conflict + `HTTP status {{.Status}}` + // A server that retries an update can conflict with its own first attempt.
 		`{{else if and .Op (eq .Status 400 409) (or (contains "timeout" (lower .Reply)) (contains "timed out" (lower .Reply)) (contains "leadership lost" (lower .Reply)))}}` +
 		`unknown: HTTP status {{.Status}}` + // Some servers use those for every error.

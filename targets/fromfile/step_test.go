@@ -53,6 +53,7 @@ client:
   read: {http: "GET /{{.Key}}"}
   write: {http: "PUT /{{.Key}}", body: "{{.Value}}"}
   cas: {http: "POST /{{.Key}}", answer: '{{if eq .Status 200}}{{if .Reply.done}}ok{{else}}no {{.Reply.saw}}{{end}}{{end}}'}
+  create-if-absent: {http: "PUT /{{.Key}}", body: "{{.Value}}"}
   read-all: {run: [sh, -c, '{{.Key}}']}
   read-log: {http: "GET /{{.Key}}"}
   release: {http: "DELETE /{{.Key}}"}
@@ -95,6 +96,10 @@ client:
 		{history.CompareAndSet, `200/{}`, no, history.Value{}},
 		{history.CompareAndSet, "412/", no, history.Value{}},
 		{history.CompareAndSet, "500/", unknown, history.Value{}},
+		{history.CreateIfAbsent, "201/Created", "", history.Value{}},
+		{history.CreateIfAbsent, "412/exists", no, history.Value{}},
+		{history.CreateIfAbsent, "409/", unknown, history.Value{}},
+		{history.CreateIfAbsent, "404/", fail, history.Value{}},
 		{history.ReadLog, "200/1 2\n3", "", history.Ints(1, 2, 3)},
 		{history.ReadAll, "echo ok 1 2", "", history.Ints(1, 2)},
 		{history.ReadAll, "echo perhaps", unknown, history.Value{}},

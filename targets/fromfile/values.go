@@ -52,7 +52,9 @@ func (r registerClient) UsePayloads(workload string, codec harness.ValueCodec) e
 
 // storesInput reports whether an operation's input consists of stored values.
 func storesInput(kind history.Kind) bool {
-	return slices.Contains([]history.Kind{history.Write, history.CompareAndSet, history.Add, history.Remove, history.Enqueue, history.Append}, kind)
+	return slices.Contains([]history.Kind{
+		history.Write, history.CompareAndSet, history.CreateIfAbsent, history.Add, history.Remove, history.Enqueue, history.Append,
+	}, kind)
 }
 
 // encodeInput returns an operation's input as a []int64, or as a []string of payloads.

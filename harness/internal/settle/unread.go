@@ -23,7 +23,7 @@ type Unread struct {
 
 // Skips reports whether the load should leave the operation out.
 func (u *Unread) Skips(o history.Operation) bool {
-	if o.Kind != history.Read && o.Kind != history.CompareAndSet {
+	if o.Kind != history.Read && o.Kind != history.CompareAndSet && o.Kind != history.CreateIfAbsent {
 		return false
 	}
 	u.mu.Lock()

@@ -19,6 +19,14 @@ type Deleter interface {
 	Delete(ctx context.Context, key string) error
 }
 
+// A Creator has the method of a workloads.RegisterCreator, with or without CompareAndSet.
+type Creator interface {
+	CreateRegisterIfAbsent(ctx context.Context, key string, value int64) (created bool, err error)
+}
+
+// A declarer is a workloads.AnyClient that says which optional operations it has.
+type declarer interface{ Implements(history.Kind) bool }
+
 // A KeyDeleter is a workloads.KVClient that can delete.
 type KeyDeleter interface {
 	DeleteKey(ctx context.Context, key string) (kv.Result, error)
@@ -35,10 +43,24 @@ func Optional(client any, workload string, lacks []history.Kind) (kinds []histor
 	if _, cannotSwap := OnlyReadsAndWrites(client); workload == "register" && !cannotSwap {
 		kinds = append(kinds, history.CompareAndSet)
 	}
+	if workload == "register" && creates(client) {
+		kinds = append(kinds, history.CreateIfAbsent)
+	}
 	if kind, ok := Removals[workload]; ok && removes(client, kind) && !Inherited(client, workload) {
 		kinds = append(kinds, kind)
 	}
 	return slices.DeleteFunc(kinds, func(kind history.Kind) bool { return slices.Contains(lacks, kind) })
+}
+
+// creates reports whether the client offers history.CreateIfAbsent. One that declares even a kind that does not exist
+// may have been written before that operation was.
+func creates(client any) bool {
+	if _, typed := client.(ReadWriter); typed {
+		_, ok := client.(Creator)
+		return ok && !inherits(client, "CreateRegisterIfAbsent", "Read", "Write")
+	}
+	general, ok := client.(declarer)
+	return ok && general.Implements(history.CreateIfAbsent) && !general.Implements("no-such-operation")
 }
 
 // Inherited reports whether the client has the method that deletes data in the workload only through an embedded value,
@@ -65,7 +87,7 @@ func removes(client any, kind history.Kind) bool {
 	if _, ok := client.(remover); ok && kind == history.Remove {
 		return true
 	}
-	general, ok := client.(interface{ Implements(history.Kind) bool })
+	general, ok := client.(declarer)
 	if kind == kv.Delete { // which a general client need not declare, because it can decline the request
 		_, typed := client.(KeyDeleter)
 		return typed || ok
