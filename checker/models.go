@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/transactions"
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Register is the model of registers: read, write, compare-and-set, create-if-absent
@@ -28,6 +29,9 @@ var Register = Model{
 	packed:  true,
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		result.take(registers.Decide(ctx, run, options.Budget.court(), string(options.Engine)))
+		if run.History.SessionsOnly && !policy.Of(run.Manifest.Claim).IgnoresRealTime() { // All operations seem concurrent.
+			result.leave("The history has sessions but no real-time order; claim a guarantee that needs none, such as --claim sequential.")
+		}
 	},
 }
 

@@ -42,7 +42,11 @@ type pairing struct {
 	skipped      lineRanges
 	afterSkipped bool // the previous entry was skipped
 	firstMap     int  // the first skipped line that looks like an operation in EDN or JSON
-	uninvoked    int  // transactions that have only a completion
+	uninvoked    int  // operations that have only a completion
+	invoked      bool // the file has had an invocation
+	// unpaired is the error of the first completion of a register's operation that has no invocation. It applies
+	// unless the file turns out to be a history of registers without any invocations.
+	unpaired error
 }
 
 type processState struct {
@@ -110,7 +114,7 @@ func (p *pairing) add(e *entry, encoded string) error {
 	if p.index = e.index; e.time.unit == noTime && e.indexed {
 		e.time.value = e.index + 1 // see refuseShuffledIndex
 	}
-	if e.role == nemesisRole || e.role == namedRole && e.what == unknownOutcome && !p.completes(e) && !e.isTransaction() {
+	if e.role == nemesisRole || e.role == namedRole && e.what == unknownOutcome && !p.completes(e) && !p.needsNoInvocation(e) {
 		p.fault(e, encoded)
 		return nil
 	}
@@ -217,6 +221,8 @@ func (e *entry) who() string {
 
 func (p *pairing) invoke(e *entry, state *processState, encoded string) error {
 	switch {
+	case p.unpaired != nil:
+		return p.unpaired
 	case state.retired != 0:
 		return fmt.Errorf("%s invokes :%s after its :info on line %d; that operation may still be running, so the client must continue with a new process number", e.who(), clip(e.f), state.retired)
 	case state.open >= 0:
@@ -226,19 +232,41 @@ func (p *pairing) invoke(e *entry, state *processState, encoded string) error {
 		return fmt.Errorf("%s invokes :%s, but its completion on line %d has no invocation; record all of its invocations, or none", e.who(), clip(e.f), state.bare)
 	}
 	state.open, state.shape, state.invoking = p.records.len, e.shape, true
+	p.invoked = true
 	p.pending++
 	p.records.add(record{line: e.line, process: e.process, f: e.f, invocation: encoded, final: e.final})
 	p.moments.add(moment{time: e.time.value, unit: e.time.unit, of: int32(state.open)})
 	return nil
 }
 
+// sessionFunctions are those of a register whose completions are enough to know what they did.
+var sessionFunctions = []string{"read", "get", "write", "put", "cas", "delete"}
+
+// needsNoInvocation reports whether a completion may stand alone, as far as the file has been read.
+func (p *pairing) needsNoInvocation(e *entry) bool {
+	return e.isTransaction() || !p.invoked && slices.Contains(sessionFunctions, e.f)
+}
+
+// updatesRegisters reports whether some call updates a register. Reads alone could be those of any model.
+func (p *pairing) updatesRegisters() bool {
+	return slices.ContainsFunc(p.samples, func(i int32) bool {
+		f := p.records.at(int(i)).f
+		return slices.Contains(sessionFunctions, f) && !needsValue(f)
+	})
+}
+
 func (p *pairing) complete(e *entry, state *processState, encoded string) error {
 	if state.open < 0 {
-		switch {
-		case state.invoking || !e.isTransaction():
+		unpaired := func() error {
 			return fmt.Errorf("%s completes :%s, but it has no pending operation", e.who(), clip(e.f))
+		}
+		switch {
+		case state.invoking || !p.needsNoInvocation(e):
+			return unpaired()
 		case state.retired != 0:
 			return fmt.Errorf("%s completes :%s after its :info on line %d; that operation may still be running, so the client must continue with a new process number", e.who(), clip(e.f), state.retired)
+		case !e.isTransaction() && p.unpaired == nil:
+			p.unpaired = at(e.line, unpaired())
 		}
 		state.open, state.bare = p.records.len, e.line
 		p.records.add(record{line: e.line, process: e.process, f: e.f, uninvoked: true})
@@ -323,7 +351,9 @@ func (p *pairing) finish() (notes []string) {
 	if p.skipped.count > 0 {
 		notes = append(notes, "Skipped as not an operation: "+p.skipped.String()+".")
 	}
-	if p.uninvoked > 0 {
+	if p.unpaired != nil {
+		notes = append(notes, "The history has no invocations, so only the order within each process is known, and guarantees about real time cannot be checked.")
+	} else if p.uninvoked > 0 {
 		notes = append(notes, fmt.Sprintf("%d of the transactions have no invocation, so each may have begun at any time after the previous one of its process.", p.uninvoked))
 	}
 	for i := 0; len(p.named) > 0 && i < p.records.len; i++ {

@@ -29,7 +29,8 @@
 // The order of lines is the order of events, also where times go back a little: they are
 // taken before an event gets its place in the history. Logs that were joined client by
 // client are ordered by :time, and other contradictions are refused unless :index confirms
-// the order of lines. A transaction needs no invocation. An operation without a
+// the order of lines. A transaction needs no invocation. A history of registers may have
+// none at all, and is then read as History.SessionsOnly. An operation without a
 // completion is info. The completion of an update may fill in what its invocation left
 // nil; for other differences, see Options.Arguments. A read of nil found nothing, and nil is an
 // empty collection. Values that are no integers are numbered, see Import.Names; a
@@ -249,6 +250,8 @@ func read(r io.Reader, o Options, chunkSize int) (Import, error) {
 		return Import{}, fmt.Errorf("contains no complete operation: %s", p.torn)
 	case p.records.len == 0:
 		return Import{}, ErrNoOperations
+	case p.unpaired != nil && !p.updatesRegisters():
+		return Import{}, p.unpaired
 	case p.torn != "":
 		p.torn = fmt.Sprintf("%s; read the %d operations before that point", p.torn, p.records.len)
 	}
@@ -257,6 +260,9 @@ func read(r io.Reader, o Options, chunkSize int) (Import, error) {
 		return Import{}, err
 	}
 	err = made.convert(&p.calls, o)
+	if made.History.SessionsOnly && made.Model != "" && made.Model != "register" {
+		return Import{}, p.unpaired
+	}
 	return made, err
 }
 
@@ -274,6 +280,11 @@ func (made *Import) order(p *pairing, mapping fieldMap) (err error) {
 		if p.extras, err = p.surveyExtras(); err != nil {
 			return err
 		}
+	}
+	if p.unpaired != nil { // All times stay 0, so there is no place for faults either.
+		made.note(ignoredNote(p.extras))
+		made.History.Untimed, made.History.SessionsOnly = true, true
+		return nil
 	}
 	if err := p.refuseHiddenTime(p.extras); err != nil {
 		return err

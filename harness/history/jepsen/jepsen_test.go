@@ -259,6 +259,10 @@ func TestReadRefuses(t *testing.T) {
 		{"{\"type\":\"invoke\",\"f\":\"read\"}", "line 1: the operation has no :process"},
 		{"[{\"type\":\"invoke\",\"process\":0,\"f\":\"read\"},\n{\"type", "line 2 is truncated"},
 		{"INFO - 1\t:ok\t:read\t3\n", "line 1: p1 completes :read"},
+		{op(0, "ok", "write", "1") + op(1, "invoke", "read", "nil"), "line 1: p0 completes :write, but it has no pending operation"},
+		{op(1, "invoke", "read", "nil") + op(0, "ok", "write", "1"), "line 2: p0 completes :write, but it has no pending operation"},
+		{op(0, "ok", "read", "1") + op(0, "ok", "add", "1"), "line 2: p0 completes :add, but it has no pending operation"},
+		{op(0, "info", "write", "1") + op(0, "ok", "read", "1"), "line 2: p0 completes :read after its :info"},
 	} {
 		made, err := jepsen.Read(strings.NewReader(test.text), jepsen.Options{})
 		message := fmt.Sprint(err)
