@@ -334,8 +334,9 @@ type Worker struct {
 	// client declares the optional delete or remove of a built-in workload.
 	Deletes   int
 	CanDelete bool
-	// CanCreate reports whether the client declares the register workload's history.CreateIfAbsent.
-	CanCreate bool
+	// CanSwap and CanCreate report whether the client has the register workload's history.CompareAndSet and
+	// history.CreateIfAbsent.
+	CanSwap, CanCreate bool
 	// Claim is the target's claim for this workload, and must not be changed. It is nil outside a trial.
 	Claim *history.Claim
 

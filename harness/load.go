@@ -39,7 +39,7 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 		w.all = append(w.all, Worker{
 			Index: i, Of: t.Concurrency, Node: l.Node(i), Rand: rand.New(t.inspection.Source(rand.NewPCG(t.Seed, uint64(i)+1))),
 			Deletes: deletes, CanDelete: canDelete, Claim: &t.Target.Claim, phased: &w.phased,
-			CanCreate: slices.Contains(t.optional, history.CreateIfAbsent),
+			CanSwap: !slices.Contains(t.Target.Lacks, history.CompareAndSet), CanCreate: slices.Contains(t.optional, history.CreateIfAbsent),
 		})
 	}
 	rate := func() float64 {

@@ -48,14 +48,14 @@ func (k *registerKnowledge) learn(operation *history.Operation, generation int) 
 }
 
 // expected returns the value that a compare-and-set of the key should expect, or false if there is none.
-func (k *registerKnowledge) expected(key string) (value int64, ok bool) {
+func (k *registerKnowledge) expected(key string, mayProbe bool) (value int64, ok bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if value, ok = k.values[key]; ok {
 		return value, true
 	}
 	// A system may answer every probe with a server error or a timeout. More of those would look like an outage.
-	if k.probed || k.probeBalance < 0 {
+	if !mayProbe || k.probed || k.probeBalance < 0 {
 		return 0, false
 	}
 	k.probed = true

@@ -135,7 +135,7 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 	}))
 	compareAndSet := harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		key := active(turn)
-		old, ok := known.expected(key)
+		old, ok := known.expected(key, worker.CanSwap)
 		if !ok {
 			return history.Operation{Kind: history.Read, Key: key}, true // to have something to expect
 		}
