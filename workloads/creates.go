@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -25,7 +26,8 @@ type RegisterCreator interface {
 
 const (
 	// maxRacers is how many workers take part in one race.
-	maxRacers = 5
+	maxRacers        = 5
+	maxRacersPerNode = 3
 	// turnsBetweenRaces leaves a worker time for other operations if the rate is low.
 	turnsBetweenRaces = 3
 )
@@ -38,8 +40,15 @@ type race struct {
 	racers     []harness.Worker
 }
 
-// admits reports whether the worker may join. The last places are kept for a second node.
-func (r *race) admits(worker harness.Worker) bool {
+// admits reports whether the worker may join. The last places are kept for a second node. Each node in turn stays
+// out, if two others remain, because one that always wins at once would hide a race between the others.
+func (r *race) admits(worker harness.Worker, nodes []cluster.Node) bool {
+	if r.key == "" || len(r.racers) == maxRacers {
+		return false
+	}
+	if n := len(nodes); n > 2 && worker.Node == nodes[(r.generation+n-1)%n] {
+		return false
+	}
 	sameNode := 0
 	for _, other := range r.racers {
 		if other.Index == worker.Index {
@@ -49,12 +58,14 @@ func (r *race) admits(worker harness.Worker) bool {
 			sameNode++
 		}
 	}
-	return r.key != "" && len(r.racers) < maxRacers && sameNode < maxRacers-2
+	return sameNode < maxRacersPerNode
 }
 
 // createRaces are what the workers of one trial share. Each generation has at most one race for a new key, one for a
 // deleted key, and one create of a key that exists.
 type createRaces struct {
+	nodes []cluster.Node // those that have workers
+
 	mu             sync.Mutex
 	fresh, deleted race
 	nextExisting   int // the first generation without a create of an existing key
@@ -85,7 +96,7 @@ func (c *createRaces) join(worker harness.Worker, by time.Duration) (race, bool)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, r := range []*race{&c.fresh, &c.deleted} {
-		if r.at <= by && r.admits(worker) {
+		if r.at <= by && r.admits(worker, c.nodes) {
 			r.racers = append(r.racers, worker)
 			return *r, true
 		}

@@ -51,7 +51,7 @@ func (g gateway) hasGap(key string) bool {
 	return deleted
 }
 
-// An atomicGateway has no gap, because it remembers no deletes.
+// An atomicGateway has no gap, because it remembers no deletes. A tombstoneGateway does.
 type atomicGateway struct{ gateway }
 
 func (g atomicGateway) Delete(_ context.Context, key string) error {
@@ -110,6 +110,27 @@ func TestCreatesRaceAcrossNodes(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The first node's creates are atomic and faster than the others', so it wins every race that it enters.
+func TestCreatesAlsoRaceWithoutTheFastestNode(t *testing.T) {
+	store := &mapStore{values: map[string]int64{}, onMissing: func(context.Context) (bool, error) { return false, nil }}
+	_, result := runRegisters(t, harness.Trial{Rate: 40, Duration: 20 * time.Second}, func(node cluster.Node) harness.Client {
+		if node == "n1" {
+			return gateway{store, make(chan struct{}, 1), new(sync.Map)}
+		}
+		return distantGateway{gateway{store, make(chan struct{}, 1), nil}}
+	})
+	if result.AsClaimed != checker.NotAsClaimed {
+		t.Errorf("got %s (%s)", result.AsClaimed, result.Why())
+	}
+}
+
+type distantGateway struct{ gateway }
+
+func (g distantGateway) CreateRegisterIfAbsent(ctx context.Context, key string, value int64) (bool, error) {
+	time.Sleep(time.Millisecond)
+	return g.gateway.CreateRegisterIfAbsent(ctx, key, value)
 }
 
 // A prefixer changes the keys of an embedded client, but not those of its creates.

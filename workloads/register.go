@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
@@ -105,6 +106,7 @@ func registerKey(generation, index int) string { return fmt.Sprintf("k%d.%d", ge
 // Generators implements harness.Workload.
 func (r Register) Generators(workers []harness.Worker) []harness.Generator {
 	known := new(registerKnowledge)
+	known.races.nodes = xslices.Distinct(xslices.Map(workers, func(worker harness.Worker) string { return worker.Node }))
 	return harness.PerWorker(func(worker harness.Worker) harness.Generator { return r.generator(worker, known) })(workers)
 }
 
