@@ -69,7 +69,7 @@ func (m *Mismatch) Error() string {
 // RegisterCreator also gets a few creates in each generation.
 type Register struct {
 	Keys    int           // written at the same time; default 5
-	KeyLife time.Duration // default 2 s
+	KeyLife time.Duration // default 2 s, or twice a tolerance of 1 to 10 s for "last writer wins"
 	// ReadPercent and CompareAndSetPercent are of all operations, and at most 100
 	// together; the rest are writes. Defaults: 50, and 30 % of what is not read. A
 	// negative one means none, as for systems without a compare-and-set. Without
@@ -112,7 +112,7 @@ func (r Register) Generators(workers []harness.Worker) []harness.Generator {
 
 func (r Register) generator(worker harness.Worker, known *registerKnowledge) harness.Generator {
 	byCount := r.rotatesByCount(worker)
-	r = r.defaults().withDeletes(worker.Deletes)
+	r = r.forClaim(worker).defaults().withDeletes(worker.Deletes)
 	creates := worker.CanCreate && r.CompareAndSetPercent > 0
 	random := worker.Rand
 	next := int64(worker.Index) // unique: a worker writes its own residue class
@@ -183,7 +183,7 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 // every node.
 func (r Register) Final(worker harness.Worker) harness.Generator {
 	byCount := r.rotatesByCount(worker)
-	r = r.defaults()
+	r = r.forClaim(worker).defaults()
 	var reads harness.Generator
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		if reads == nil {

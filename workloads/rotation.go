@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 const (
@@ -19,6 +20,15 @@ func (r Register) withDeletes(percent int) Register {
 	updates := 100 - r.ReadPercent
 	if percent != 0 {
 		r.DeletePercent = min(shareOf(updates, percent), updates-r.CompareAndSetPercent)
+	}
+	return r
+}
+
+// forClaim lets keys live long enough for two writes to be further apart than the tolerance of "last writer wins".
+func (r Register) forClaim(worker harness.Worker) Register {
+	const shortest, longest = time.Second, 10 * time.Second // beyond that, a default trial is too short anyway
+	if tolerance := policyOf(worker).Bound(guarantee.SmallClockErrors); r.KeyLife == 0 && tolerance > shortest && tolerance <= longest {
+		r.KeyLife = 2 * tolerance
 	}
 	return r
 }

@@ -97,7 +97,8 @@ func shownByAll(object *account.Object, u *account.Update, p calm.Period, bound 
 // returns a violation if none of the updates that may be the lost one is within the bound of an edge.
 func Overwritten(violations []anomaly.Violation, edges Edges, bound time.Duration) *anomaly.Violation {
 	isUpdate := func(o history.Operation) bool {
-		return o.Outcome == history.OK && (o.Kind == history.Write || o.Kind == history.CompareAndSet || o.Kind == history.Delete)
+		meaning := history.Kinds(nil).Of(o.Kind)
+		return meaning.Object == "register" && meaning.Changed(&o)
 	}
 	for _, v := range violations {
 		if v.Anomaly != anomaly.LostCommit && v.Anomaly != anomaly.DoubleSwap || len(v.Witness) < 2 {
