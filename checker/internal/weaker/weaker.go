@@ -169,7 +169,7 @@ func (j *judge) Staleness(ctx context.Context, g guarantee.Guarantee) Finding {
 	if g.Time > 0 && j.Run.History.Untimed {
 		return Finding{Undecided: untimed}
 	}
-	f := j.staleReads(ctx, g)
+	f := j.needsRealTime(j.staleReads(ctx, g))
 	if g.Time == 0 || !f.Clean() || j.Ordered.Clean() {
 		return f
 	}
