@@ -11,9 +11,11 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -103,7 +105,8 @@ func TestPassSaysWhatFailoverWasNotTested(t *testing.T) {
 		"no knowledge":   {func(trial *harness.Trial) { trial.Target.Leader = nil }, "", 65 * time.Second},
 	} {
 		recorded, result := runPrimary(t, &primarySystem{}, c.change)
-		caveats := result.Caveats.String()
+		ofFailover := func(caveat counts.Caveat) bool { return strings.Contains(caveat.Text, "failover") }
+		caveats := counts.Caveats(xslices.Filter(result.Caveats, ofFailover)).String()
 		if result.AsClaimed != checker.AsClaimed || !strings.Contains(caveats, c.caveat) || (caveats == "") != (c.caveat == "") || (faultsPhase(recorded)-c.phase).Abs() > 3*time.Second {
 			t.Errorf("%s: the faults took %v, with caveats %q\n%s", name, faultsPhase(recorded), caveats, harness.Summary(recorded, result))
 		}

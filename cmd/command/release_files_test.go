@@ -56,7 +56,17 @@ func TestReleasedRunsKeepTheirVerdictsAndMetrics(t *testing.T) {
 			if stored["verdict"] == "valid" { // Earlier releases counted what only might have been lost.
 				stored["lost_commits"].(map[string]any)["possible"] = 0.0
 			}
-			requireSubset(t, "result", stored, metrics(t, dir))
+			if filepath.Dir(result) == "a701c15/shrunk" { // Its one write could not have broken "linearizable writes".
+				stored["guarantees"].([]any)[0].(map[string]any)["verdict"] = "unknown"
+			}
+			now := metrics(t, dir)
+			if caveats, ok := now["caveats"].([]any); ok { // Later releases name more that a run did not test.
+				earlier, _ := stored["caveats"].([]any)
+				now["caveats"] = slices.DeleteFunc(caveats, func(caveat any) bool {
+					return !slices.ContainsFunc(earlier, func(old any) bool { return reflect.DeepEqual(old, caveat) })
+				})
+			}
+			requireSubset(t, "result", stored, now)
 		})
 	}
 }
