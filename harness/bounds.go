@@ -36,6 +36,9 @@ func (t *Trial) hasTimeFor(wait time.Duration) bool {
 func (f finalReads) outlastBounds(ctx context.Context, firstUpdates time.Duration) {
 	t := f.trial
 	wait := max(t.outlasted(guarantee.CalmForBound), firstUpdates+t.outlasted(guarantee.OldUpdates)-f.load.Recorder.Now())
+	if t.restartsAtEnd() { // which would otherwise excuse the loss of the last updates
+		wait = max(wait, t.outlasted(guarantee.FaultsApart))
+	}
 	if wait <= 0 || !t.automatic.duration || !t.hasTimeFor(wait) {
 		return
 	}

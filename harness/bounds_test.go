@@ -2,6 +2,7 @@ package harness_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -86,4 +87,18 @@ func TestEveryNodeIsAskedBeforeAWriteIsLost(t *testing.T) {
 			t.Errorf("n2 has every write, and n1 none:\n%s", harness.Summary(recorded, result))
 		}
 	})
+}
+
+func TestFinalRestartExcusesNoLoss(t *testing.T) {
+	for duration, want := range map[time.Duration]checker.Conformance{0: checker.NotAsClaimed, harness.DefaultDuration: checker.AsClaimed} {
+		synctest.Test(t, func(t *testing.T) {
+			w := &restartWorld{store: &store{}, lost: func(key string) bool { return strings.HasPrefix(key, "k10.") }} // the last keys
+			recorded, result := run(t, w.store, func(trial *harness.Trial) {
+				brief(trial)
+				trial.World, trial.Nemesis, trial.Duration = w, killsAll{}, duration
+				trial.Target.Claim = history.Claim{Guarantees: []string{"loses at most 5s"}}
+			})
+			expectOutcome(t, recorded, result, want, "lost")
+		})
+	}
 }

@@ -102,7 +102,7 @@ func (t Trial) Longest() time.Duration {
 	_, duration := t.faultsForClaim()
 	longest := 2*start + pacing.MaxWarmUp + t.Quiet + duration + t.Recovery + maxFinalTimeout
 	longest += pacing.MaxWaits*t.failoverTimeout() + maxSettleTimeouts*t.settleTimeout() + cmp.Or(t.Timeouts.Recovery, max(startupFactor*start, recoveryAttempts*t.Timeout)) + t.Timeouts.Membership
-	longest += 2 * (t.outlasted(guarantee.CalmForBound) + t.outlasted(guarantee.OldUpdates))
+	longest += 2 * (t.outlasted(guarantee.CalmForBound) + t.outlasted(guarantee.OldUpdates) + t.outlasted(guarantee.FaultsApart))
 	if t.restartsAtEnd() {
 		longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) + (maxSettleTimeouts+1)*t.settleTimeout()
 	}
