@@ -71,8 +71,8 @@ func (j *judge) WhenHealthy(ctx context.Context, g guarantee.Guarantee) Finding 
 	if j.Healthy == nil {
 		return Finding{Inapplicable: "only checker.Check can check it"}
 	}
-	f, exceptions := j.healthy(), j.Policy.OnlyExceptions()
-	mayDiffer := exceptions.Allows(anomaly.Diverged) || exceptions.Allows(anomaly.StaleRead) || len(j.Policy.Levels()) > 0
+	f := j.healthy()
+	mayDiffer := j.Policy.AllowsByName(anomaly.Diverged) || j.Policy.OnlyExceptions().Allows(anomaly.StaleRead) || len(j.Policy.Levels()) > 0
 	if f.Broken || f.Inapplicable != "" || mayDiffer {
 		return f
 	}

@@ -102,7 +102,8 @@ func (r *recovery) add(o *history.Operation) {
 // betweenFaults returns the periods in which no fault was active, without looking at the operations.
 func betweenFaults(run *history.Run) (periods Periods) {
 	type span struct{ from, to time.Duration }
-	// The harness heals everything before the recovery phase. An imported history may not say when a fault ended.
+	// The harness heals all faults and starts all nodes before the recovery phase.
+	// An imported history may not say when a fault ended.
 	unhealed := func(begin time.Duration) span {
 		if recovery := run.PhaseBegins(history.Recovery); recovery > begin {
 			return span{begin, recovery}
@@ -111,7 +112,7 @@ func betweenFaults(run *history.Run) (periods Periods) {
 	}
 	var faults []span
 	for _, f := range incident.Until(run.Events, history.Never) {
-		if f.Over() || f.Type == history.Crash {
+		if f.Over() {
 			faults = append(faults, span{f.Begin, f.End})
 		} else {
 			faults = append(faults, unhealed(f.Begin))
