@@ -129,7 +129,8 @@ func (r Register) racing(worker harness.Worker, byCount bool, races *createRaces
 			races.announce(&races.deleted, race{key: turn.Previous.Key, generation: now, at: due})
 		}
 
-		if rested++; rested > turnsBetweenRaces {
+		rested++
+		if rested > turnsBetweenRaces {
 			if joined, ok := races.join(worker, due); ok {
 				rested, turn.At = 0, joined.at
 				return create(joined.key, fresh()), true
