@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -176,7 +177,15 @@ func TestCaveatsOfWeakHistories(t *testing.T) {
 		increments = "p1 n1 increment c 1 [1,2] ok; p2 n1 increment c 1 [3,4] info;"
 	)
 	pause := fault(1, "pause", "n1", 10, 20)
+	swaps := served + "p1 n1 cas x 1 2 [32,33] ok;"
+	var writes, errors string
+	for i := range 10 {
+		writes += fmt.Sprintf("p2 n2 write y %d [%d,%d] ok;", i+1, 40+2*i, 41+2*i)
+		errors += fmt.Sprintf("p3 n2 cas z 1 2 [%d,%d] fail with an error;", 40+2*i, 41+2*i)
+	}
 	checkCases(t, history.Claim{}, map[string]verdictCase{
+		"it fails at a node":   {Register, swaps + writes + errors, nil, AsClaimed, "never succeeded (cas at n2)"},
+		"at a read-only node":  {Register, swaps + errors + "p2 n2 read x -> 2 [70,71] ok", nil, AsClaimed, "not: never succeeded"},
 		"an operation fails":   {Register, served + "p1 n1 cas x 1 2 [3,4] fail with an error", nil, AsClaimed, "never succeeded (cas)"},
 		"idle during faults":   {Register, served + "p2 n1 read x [11,12] info", pause, AsClaimed, "while a fault was active"},
 		"served during faults": {Register, served + "p2 n1 read x [11,12] info; p3 n2 read x -> 1 [11,12] ok", pause, AsClaimed, "not: while a fault"},

@@ -3,6 +3,7 @@ package trial
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/statistics"
@@ -12,14 +13,23 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
+const (
+	neverSucceeded = "some operations never succeeded"
+	// minAttempts is how many updates it takes to tell what a node does with their kind.
+	minAttempts = 10
+)
+
 // Untested returns what a history could not show, whether it is a trial's or imported.
 func Untested(run *history.Run, s statistics.Statistics, counter *counts.Counter) (caveats counts.Caveats) {
 	if run.Manifest.Replayed { // a shrunk run keeps only what its violation needs
 		return nil
 	}
+	unanswered := neverAnswered(run)
 	for _, kind := range slices.Sorted(maps.Keys(s.Kinds)) {
 		if s.Kinds[kind].OK == 0 {
-			caveats = append(caveats, counts.Caveat{Text: "some operations never succeeded", Feature: string(kind)})
+			caveats = append(caveats, counts.Caveat{Text: neverSucceeded, Feature: string(kind)})
+		} else if nodes := unanswered[kind]; len(nodes) > 0 {
+			caveats = append(caveats, counts.Caveat{Text: neverSucceeded, Feature: string(kind) + " at " + strings.Join(nodes, " and ")})
 		}
 	}
 	if idleDuringFaults(run) {
@@ -29,6 +39,36 @@ func Untested(run *history.Run, s statistics.Statistics, counter *counts.Counter
 		caveats = append(caveats, counts.Caveat{Text: "updates with unknown outcomes could hide one that was applied twice", Feature: string(history.Increment)})
 	}
 	return caveats
+}
+
+// neverAnswered returns, for each kind of update, the nodes that answered none although they acknowledged other updates.
+func neverAnswered(run *history.Run) map[history.Kind][]string {
+	type place struct {
+		node string
+		kind history.Kind
+	}
+	attempts, answered, acknowledged := map[place]int{}, map[place]bool{}, map[string]int{}
+	for o := range run.History.Each() {
+		if !run.Manifest.Kinds.OfOperation(o).Updates {
+			continue
+		}
+		at := place{o.Node, o.Kind}
+		attempts[at]++
+		if o.Answered() {
+			answered[at] = true
+		}
+		if o.Outcome == history.OK {
+			acknowledged[o.Node]++
+		}
+	}
+	nodes := map[history.Kind][]string{}
+	for at, count := range attempts {
+		if count >= minAttempts && !answered[at] && acknowledged[at.node] >= minAttempts {
+			nodes[at.kind] = append(nodes[at.kind], at.node)
+			slices.Sort(nodes[at.kind])
+		}
+	}
+	return nodes
 }
 
 // idleDuringFaults reports whether operations were tried during the faults, and none was answered before their end.
