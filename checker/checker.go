@@ -81,7 +81,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	bounded, cancel := context.WithTimeout(ctx, options.Budget.Time)
 	defer cancel()
 	claim := policy.Of(run.Manifest.Claim)
-	if !model.packed || len(claim.Guarantees()) > 0 {
+	if !model.packed || len(claim.Guarantees()) > 0 || claim.Available() == history.OnEveryNode {
 		run = unpacked(run)
 	}
 

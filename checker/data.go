@@ -69,6 +69,7 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 			data.unchecked, data.mayHideLoss = report.Obscured, report.Obscured
 		}
 		r.addLosses(report)
+		r.Unsettled = report.Condition()
 		data.diverged = r.addDivergence(ctx, claim, data.allowsLoss, report)
 		applicable := claim.Only(func(i int) bool { return claim.Guarantees()[i].Refusal(m.name) == "" })
 		if data.allowsLoss && !applicable.LimitsLoss() {

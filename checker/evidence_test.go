@@ -36,6 +36,10 @@ func exerciseOf(form string) (exercise, bool) {
 		adds   = "p1 n1 add s 1 [1,2] ok; p1 n1 add s 2 [3,4] ok;"
 		last   = "p1 n1 read x -> 4 [91,92] ok;"
 	)
+	var failingReads string // in the wrong history, for 20 s
+	for at := 60; at <= 80; at++ {
+		failingReads += fmt.Sprintf("p%d n2 read x {-> 4|} [%d,%d.1] {ok|info};", 100+at, at, at)
+	}
 	reads, observes := ofKind(history.Read, history.ReadAll), ofKind(history.Read, history.CompareAndSet)
 	e, found := map[string]exercise{
 		history.Linearizable:          {Register, thrice + "p2 n2 read x -> {4|3} [9,10] ok", observes},
@@ -55,6 +59,7 @@ func exerciseOf(form string) (exercise, bool) {
 		history.AddWins: {Set, adds + "p1 n1 remove s 2 [5,6] ok; p1 n1 read-all s -> 1 {|2} [91,92] ok",
 			func(o history.Operation) bool { return o.Kind != history.ReadAll && o.Input.At(0) == 2 }},
 		history.LinearizableWhenHealthy: {Register, thrice + "p2 n2 read x -> {4|3} [9,10] ok", observes},
+		"unavailable for at most 10s":   {Register, thrice + "p2 n2 read x -> 4 [9,10] ok;" + failingReads + "p2 n2 read x -> 4 [81,81.1] ok", func(history.Operation) bool { return true }},
 		"loses at most 3s": {Set, adds + "partition n1 from 40 to 50; p1 n1 add s 3 [41,42] ok; p1 n1 read-all s -> {1|} 2 [91,92] ok",
 			func(o history.Operation) bool { return o.Kind == history.Add && o.Input.At(0) < 3 }},
 	}[form]

@@ -16,7 +16,7 @@ import (
 // apply to the workload, unless the claim has nothing else to check, or would not allow the violations without it.
 func (r *Result) guaranteed(claim policy.Policy, findings []weaker.Finding) (promises Promises) {
 	applicable := claim.Only(func(i int) bool { return findings[i].Inapplicable == "" })
-	checksOthers := claim.ExpectsSome() || len(applicable.Guarantees()) > 0
+	checksOthers := claim.ExpectsSome() || applicable.HasConsistency() || !claim.HasConsistency()
 	for i, g := range claim.Guarantees() {
 		f := findings[i]
 		p := r.promiseFrom(claim, g, f)

@@ -179,7 +179,7 @@ func readBack(strict, relaxed Model) Model {
 			result.leave(fmt.Sprintf("No successful read followed the acknowledged updates of %s, so they may or may not be lost; end the test with a read.",
 				sentence.Teller{Run: run, Key: keys[0]}.Name(strict.kinds[0])))
 		}
-		if result.Verdict == Invalid && len(policy.Of(run.Manifest.Claim).Guarantees()) == 0 && model.FinalBegins(run) != model.CutOff {
+		if result.Verdict == Invalid && !policy.Of(run.Manifest.Claim).HasConsistency() && model.FinalBegins(run) != model.CutOff {
 			other := newDraft()
 			relaxed.decide(ctx, run, options, &other)
 			if other.Verdict == Valid {

@@ -106,6 +106,8 @@ type Result struct {
 	// whose key, or set, no successful read since the healing and since the
 	// acknowledgement was of.
 	Uncovered int `json:"uncovered,omitempty"`
+	// Unsettled says whether the updates that the final reads lack are behind, lost or in conflict.
+	Unsettled string `json:"unsettled,omitempty"`
 	// Vacuous says why the run tested nothing: a valid but vacuous run is not a
 	// pass. An invalid one is vacuous only if the claim admits all its violations.
 	Vacuous string `json:"vacuous,omitempty"`

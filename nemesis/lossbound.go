@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// maxExtendedBound is the largest bound on loss for which a default duration grows.
+	// maxExtendedBound is the largest bound for which a default duration grows.
 	maxExtendedBound = time.Minute
 	// boundMargin is the least period in which updates are further than the bound from every fault.
 	boundMargin = time.Second
@@ -32,11 +32,21 @@ const (
 // a partition of the leader for at least three times D. It uses only faults that it has, and does
 // without the opening if it has its own timing or the phase is too short.
 //
+// Under "unavailable for at most D", it opens with a partition of the leader and a kill of the leader that both outlast
+// D, if the system claims to be available without some nodes.
+//
 // One large clock error allows any order of writes from then on. Under "last writer wins", the errors in the
 // first half of the phase are therefore small, unless the schedule names their mode.
 func (s Schedule) ForClaim(claim history.Claim) (adapted harness.Nemesis, extra time.Duration) {
 	needs := policy.Of(claim)
 	s.lossBound, s.smallClockErrors = min(needs.Bound(guarantee.FaultsApart), maxOption), needs.Needs(guarantee.SmallClockErrors)
+	s.outageBound = 0
+	if needs.Available() != "" {
+		s.outageBound = min(needs.Bound(guarantee.LongFault), maxOption)
+	}
+	if s.outageBound > maxExtendedBound { // It must not take the opening from a shorter bound on loss.
+		s.outageBound = 0
+	}
 	if s.lossBound <= maxExtendedBound {
 		_, extra = s.opening()
 	}
@@ -49,12 +59,12 @@ type openingFault struct {
 	begin, end time.Duration
 }
 
-// opening returns the faults that test the bound on loss, and when the ordinary faults may begin.
+// opening returns the faults that test the claim's bounds, and when the ordinary faults may begin.
 func (s Schedule) opening() (faults []openingFault, length time.Duration) {
 	// The command that repeats a paced run may name the default interval.
 	ownInterval := s.Interval != 0 && s.Interval != DefaultInterval
 	ownTimes := slices.ContainsFunc(s.picks, func(p pick) bool { return p.independent() || p.moment != noMoment })
-	if s.lossBound == 0 || len(s.picks) == 0 || ownInterval || ownTimes {
+	if s.lossBound+s.outageBound == 0 || len(s.picks) == 0 || ownInterval || ownTimes {
 		return nil, 0
 	}
 	length = s.lossBound + boundMargin
@@ -64,8 +74,17 @@ func (s Schedule) opening() (faults []openingFault, length time.Duration) {
 			length += lasts + openingRest
 		}
 	}
-	add(s.atLeader(&kill, &powerLoss, &stop), quickRestart)
-	add(s.atLeader(&partition), 2*s.lossBound+max(s.lossBound, boundMargin))
+	var cut time.Duration
+	if s.lossBound > 0 {
+		add(s.atLeader(&kill, &powerLoss, &stop), quickRestart)
+		cut = 2*s.lossBound + max(s.lossBound, boundMargin)
+	}
+	if s.outageBound > 0 {
+		outlasts := s.outageBound + max(s.outageBound/10, boundMargin)
+		add(s.atLeader(&kill, &powerLoss, &stop, &pause), outlasts)
+		cut = max(cut, outlasts)
+	}
+	add(s.atLeader(&partition), cut)
 	return faults, length
 }
 
@@ -111,7 +130,7 @@ func (s Schedule) planWithOpening(nodes []cluster.Node, roles map[cluster.Node]s
 		f.order = slices.Clone(nodes)
 		rng.Shuffle(len(nodes), func(i, j int) { f.order[i], f.order[j] = f.order[j], f.order[i] })
 		f.begin, f.end = o.begin, o.end
-		f.quick = f.family.Ends
+		f.quick = f.family.Ends && o.end-o.begin == quickRestart
 		faults = append(faults, f)
 	}
 	return inOrder(faults), skipped, nil

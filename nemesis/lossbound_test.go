@@ -47,3 +47,22 @@ func TestAShortPhaseHasNoOpening(t *testing.T) {
 		t.Errorf("the phase grows by %v and has %q (%v)", extra, lines(faults), err)
 	}
 }
+
+func TestOpeningForABoundOnOutages(t *testing.T) {
+	for available, want := range map[history.Availability][]string{
+		"":                   nil, // the recovery phase tests it
+		history.WithMajority: {"kill:leader at 1s for 11s", "partition:leader at 15s for 11s"},
+	} {
+		adapted, extra := parse(t, "partition,kill", 0).ForClaim(history.Claim{Guarantees: []string{"unavailable for at most 10s"}, Available: available})
+		faults, _, err := adapted.(Schedule).planWithOpening(cluster.Names(3), nil, 20*time.Second+extra, rand.New(rand.NewPCG(1, 0)))
+		var got []string
+		for _, f := range faults {
+			if f.begin < extra {
+				got = append(got, fmt.Sprintf("%s:%s at %v for %v", f.family.Name, f.shape.Name, f.begin, f.end-f.begin))
+			}
+		}
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("available: %q opens with %q, want %q (%v)", available, got, want, err)
+		}
+	}
+}

@@ -89,6 +89,7 @@ type Schedule struct {
 
 	// These are set by ForClaim.
 	lossBound        time.Duration
+	outageBound      time.Duration
 	smallClockErrors bool
 }
 

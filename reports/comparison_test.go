@@ -129,7 +129,7 @@ func TestComparisonSums(t *testing.T) {
 	if local.StaleReads.Count != 12*3+30 || local.StaleReads.Possible != 14*3+30 || local.StaleReads.Of != 4500 {
 		t.Errorf("%+v", local.StaleReads)
 	}
-	if i := local.StaleReads.Interval; i == nil || i.Low >= 66./4500 || i.High <= 72./4500 || i.High > 0.1 {
+	if i := local.StaleReads.Interval; i == nil || i.Low >= 66./4500 || i.High <= 72./4500 || i.High < 0.56 { // as for no stale read in three runs
 		t.Errorf("interval %+v", i)
 	}
 	if local.NewLeader.Mean != 0.31 || local.LeaderChanges.Count != 3 || local.LeaderChanges.Of != 6 {

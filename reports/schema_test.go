@@ -24,6 +24,7 @@ var resultFields = map[string]string{
 	"parts":              "One verdict per model, if several models checked the run.",
 	"gaps":               "What the trial failed to observe, such as final reads. A run with gaps cannot pass.",
 	"lost_at_ns":         "When each certainly lost update was acknowledged, as far as the history shows which updates these are.",
+	"unsettled":          "Whether the updates that the final reads lack are behind, lost or in conflict.",
 	"uncovered":          "Number of acknowledged updates that no read checked after the faults.",
 	"vacuous":            "Why the run tested too little to count as a pass. Absent if it tested enough.",
 	"coverage":           "Evidence that each fault family affected the system.",

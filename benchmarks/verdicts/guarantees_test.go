@@ -44,6 +44,8 @@ var matrixGuarantees = []guarantee{
 	{history.AddWins, sets, func(t truth) fact { return max(t.lost.fact(), min(t.diverged.fact(), obscure)) }, lossBounded},
 	{history.LinearizableWhenHealthy, 0, truth.wrongWhenHealthy, lossAllowed},
 	{"loses at most 1s", accounted, lostBeyond(time.Second), lossBounded},
+	// No defect causes so long an outage, and the claim is linearizability besides.
+	{"unavailable for at most 10s", ordered, truth.notLinearizable, lossFails},
 
 	{history.ReadUncommitted, isolation, truth.notCommitted, lossFails},
 	{history.ReadCommitted, isolation, truth.notCommitted, lossFails},

@@ -40,11 +40,16 @@ type Statistics struct {
 	// not count.
 	Majority Service `json:"majority"`
 	Minority Service `json:"minority"`
-	// Recovery is from the healing of the last fault until an operation
-	// invoked after it had succeeded through every node; negative if that was
-	// not seen. A checker.Result also has a negative value if all reads or all
-	// updates kept failing.
+	// Recovery is from the healing of the last fault until every node and every key was served as before it, and
+	// the replicas had caught up. It is negative if that was not seen.
 	Recovery time.Duration `json:"recovery_ns"`
+	// Outage is the longest time until the end of the load in which no node served reads, or updates, of some
+	// key. Unmeasured is for how long that is unknown, because no request was sent.
+	Outage     Outage        `json:"longest_outage,omitzero"`
+	Unmeasured time.Duration `json:"unmeasured_ns,omitempty"`
+	// Lag has the greatest lag of each node that answered reads: how long before a read the oldest update that it
+	// lacked had been acknowledged. It is nil if the workload's reads do not show that.
+	Lag map[string]time.Duration `json:"lag_ns,omitempty"`
 	// Settling is from the end of the load until the final reads showed every acknowledged update
 	// and the nodes agreed. It is zero if the first reads did, and negative if none did.
 	Settling      time.Duration  `json:"settling_ns,omitempty"`
@@ -103,8 +108,7 @@ type Slice struct {
 }
 
 // Measure computes the statistics of a run. It needs no verdict, and no more
-// than a bare history; what the run does not tell stays zero. It goes through the
-// operations once.
+// than a bare history; what the run does not tell stays zero.
 func Measure(run *history.Run) Statistics {
 	count, begin, last, end := run.History.Span()
 	s := Statistics{
@@ -123,11 +127,10 @@ func Measure(run *history.Run) Statistics {
 	}
 	m := measuring{
 		kinds: run.Manifest.Kinds, step: s.SeriesStep, places: placements(run), cells: map[group]*cell{},
-		phases:   []phase{phaseOf(run, history.Quiet, end), phaseOf(run, history.Faults, end), phaseOf(run, history.Recovery, end)},
-		recovery: newRecovery(run),
-		leaders:  newLeaderChanges(run),
-		members:  newMemberChanges(run),
-		errors:   errorClasses{},
+		phases:  []phase{phaseOf(run, history.Quiet, end), phaseOf(run, history.Faults, end), phaseOf(run, history.Recovery, end)},
+		leaders: newLeaderChanges(run),
+		members: newMemberChanges(run),
+		errors:  errorClasses{},
 	}
 	for o := range run.History.Each() {
 		m.add(o, &s)
@@ -136,7 +139,8 @@ func Measure(run *history.Run) Statistics {
 	if count > 0 && last >= 0 {
 		s.Series = m.series(int(last / s.SeriesStep))
 	}
-	s.Recovery, s.LeaderChanges, s.MemberChanges = m.recovery.took(run), m.leaders.changes(), m.members
+	s.LeaderChanges, s.MemberChanges = m.leaders.changes(), m.members
+	s.measureOutages(run)
 	s.Settling, s.IdleLeaders = settling(run), m.leaders.idle()
 	s.Troubles, s.Errors = troubles(run.Events), m.errors.foremost()
 	return s
@@ -171,15 +175,14 @@ func (s *Statistics) countEvent(e history.Event) {
 
 // A measuring goes through the operations.
 type measuring struct {
-	kinds    history.Kinds
-	step     time.Duration
-	places   []placement
-	phases   []phase // quiet, faults, recovery
-	cells    map[group]*cell
-	recovery *recovery
-	leaders  leaderChanges
-	members  memberChanges
-	errors   errorClasses
+	kinds   history.Kinds
+	step    time.Duration
+	places  []placement
+	phases  []phase // quiet, faults, recovery
+	cells   map[group]*cell
+	leaders leaderChanges
+	members memberChanges
+	errors  errorClasses
 }
 
 // A group are the operations that belong to the same services.
@@ -224,7 +227,6 @@ func (m *measuring) add(o *history.Operation, s *Statistics) {
 		m.cells[g] = c
 	}
 	c.add(o)
-	m.recovery.add(o)
 	m.leaders.add(o, m.kinds, place)
 	m.members.add(o)
 	m.errors.add(o)
@@ -312,48 +314,4 @@ func phaseOf(run *history.Run, name history.Phase, end time.Duration) phase {
 		}
 	}
 	return phase{begin, end}
-}
-
-// A recovery is as Statistics defines it. Without any healing it counts from the
-// begin of the recovery phase, when everything has been healed.
-type recovery struct {
-	healed  time.Duration
-	crashed map[string]time.Duration // the last time that each node did
-	served  map[string]time.Duration // the first completion through each node
-	asked   map[string]bool          // nodes that clients went through; others' roles may serve none
-}
-
-func newRecovery(run *history.Run) *recovery {
-	r := &recovery{run.Healed(), map[string]time.Duration{}, map[string]time.Duration{}, map[string]bool{}}
-	for _, e := range run.Events {
-		if e.Type == history.Crash && len(e.Nodes) > 0 {
-			r.crashed[e.Nodes[0]] = e.Time
-		}
-	}
-	return r
-}
-
-func (r *recovery) add(o *history.Operation) {
-	r.asked[o.Node] = true
-	if o.Invoke < r.healed || o.Invoke < r.crashed[o.Node] || !o.Answered() {
-		return
-	}
-	if first, ok := r.served[o.Node]; !ok || o.Complete < first {
-		r.served[o.Node] = o.Complete
-	}
-}
-
-func (r *recovery) took(run *history.Run) time.Duration {
-	latest := r.healed
-	for _, node := range run.Members(history.Never) {
-		first, ok := r.served[node]
-		if !ok && r.asked[node] && !run.Manifest.LeaderOnly {
-			return -1
-		}
-		latest = max(latest, first)
-	}
-	if len(r.served) == 0 {
-		return -1
-	}
-	return latest - r.healed
 }

@@ -65,9 +65,12 @@ func TestMeasure(t *testing.T) {
 		During: Service{Operations: 6, OK: 3, PerSecond: 3. / 11, P50: second, P99: second},
 		After:  Service{Operations: 4, OK: 4, PerSecond: .4, P50: second, P99: 4 * second},
 		// From 15 to 18 s n3 is away, and n2 alone is no majority.
-		Majority:   Service{Operations: 2, OK: 2, PerSecond: .2, P50: second, P99: second},
-		Minority:   Service{Operations: 3, OK: 1, PerSecond: .1, P50: second, P99: second},
-		Recovery:   4 * second,
+		Majority: Service{Operations: 2, OK: 2, PerSecond: .2, P50: second, P99: second},
+		Minority: Service{Operations: 3, OK: 1, PerSecond: .1, P50: second, P99: second},
+		Recovery: 4 * second,
+		// So few operations are taken to show all the time between them.
+		Outage:     Outage{From: 2 * second, Length: 11 * second, What: "no node served updates"},
+		Lag:        map[string]time.Duration{"n1": 0, "n2": 0, "n3": 0},
 		Faults:     map[string]int{"partition": 1, "kill": 1},
 		Skipped:    map[string]int{"no leader": 1},
 		SeriesStep: 250 * time.Millisecond,

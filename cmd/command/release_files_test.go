@@ -60,6 +60,11 @@ func TestReleasedRunsKeepTheirVerdictsAndMetrics(t *testing.T) {
 				stored["guarantees"].([]any)[0].(map[string]any)["verdict"] = "unknown"
 			}
 			now := metrics(t, dir)
+			// Recovery once ended with any answer of each node. It now also waits for failing updates, and for lagging replicas.
+			then, later := stored["statistics"].(map[string]any), now["statistics"].(map[string]any)
+			if before, after := then["recovery_ns"].(float64), later["recovery_ns"].(float64); before >= 0 && after > before {
+				then["recovery_ns"] = after
+			}
 			if caveats, ok := now["caveats"].([]any); ok { // Later releases name more that a run did not test.
 				earlier, _ := stored["caveats"].([]any)
 				now["caveats"] = slices.DeleteFunc(caveats, func(caveat any) bool {

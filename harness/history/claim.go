@@ -98,6 +98,10 @@ const (
 	LosesAtMost = "loses at most"
 )
 
+// UnavailableForAtMost is followed by a duration in a claim, as in "unavailable for at most 10s". It limits outages, and
+// allows no anomalies.
+const UnavailableForAtMost = "unavailable for at most"
+
 // The levels of isolation of transactions, which are guarantees, too. docs/reference/workloads.md#transactions
 // says what each means.
 const (
@@ -127,7 +131,7 @@ const MaxVersions = guarantee.MaxVersions
 // A Guarantee is one of the names above, with its bound if it has one.
 type Guarantee struct {
 	Name     string
-	Time     time.Duration // of StaleByTime and LosesAtMost, positive; of Converges and LastWriterWins, or 0
+	Time     time.Duration // of StaleByTime, LosesAtMost and UnavailableForAtMost, positive; of Converges and LastWriterWins, or 0
 	Versions int           // of StaleByVersions, 1 to MaxVersions
 }
 
@@ -135,7 +139,8 @@ type Guarantee struct {
 // "linearizable writes", "monotonic reads", "read your writes", "monotonic writes",
 // "writes follow reads", "stale by at most 500ms", "stale by at most 2 versions",
 // "converges", "converges within 2s", "counter bounds", "last writer wins", "last writer wins within 1s",
-// "add wins", "linearizable when healthy", "loses at most 3s", or a level of Isolation. A name without a bound may also be
+// "add wins", "linearizable when healthy", "loses at most 3s", "unavailable for at most 10s", or a level of
+// Isolation. A name without a bound may also be
 // spelled as in Elle, such as "snapshot-isolation" or ":PL-2".
 func ParseGuarantee(text string) (Guarantee, error) {
 	g, err := guarantee.Parse(text)

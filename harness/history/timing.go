@@ -23,6 +23,9 @@ const (
 	// Stall reports that the harness itself did not run for Took before Time. Clients and
 	// link proxies stand still during a stall.
 	Stall EventType = "stall"
+	// Listens reports that the one of Nodes, which a fault had restarted, accepted connections. It is recorded only if
+	// the cluster did not serve yet.
+	Listens EventType = "listens"
 )
 
 // Values of Detail in a [Waited] event.
@@ -53,8 +56,9 @@ type Timeouts struct {
 	// default is 20 s, or twice the start time if that is longer.
 	Membership time.Duration `json:"membership_ns,omitempty"`
 	// Settle limits how long the final reads are repeated without any progress, while acknowledged
-	// updates are missing or nodes disagree. What is still missing then is lost. The default is 10 s,
-	// or up to 5 minutes in simulation if the claim allows updates to be late and requires them to arrive.
+	// updates are missing or nodes disagree. What is still missing then is lost. The default is 10 s.
+	// If the claim allows updates to be late and requires them to arrive, it is up to 5 minutes in simulation, and
+	// a real replica that is behind gets until 70 s after the last fault.
 	Settle time.Duration `json:"settle_ns,omitempty"`
 }
 
@@ -69,6 +73,8 @@ type Derived struct {
 	Focused bool `json:"focused,omitempty"`
 	// Faults means that the lengths of the faults, and of their phase, followed the system.
 	Faults bool `json:"faults,omitempty"`
+	// RecoveryTimeout is the default recovery timeout, if a slow start or the claim has made it longer than a minute.
+	RecoveryTimeout time.Duration `json:"recovery_timeout_ns,omitempty"`
 }
 
 // A Wait postpones one step of a fault schedule and all later steps.

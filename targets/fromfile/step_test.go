@@ -241,6 +241,11 @@ func TestExamples(t *testing.T) {
 		t.Parallel()
 		works(t, "postgres.yaml", dockertest.Containers(t, "postgres:15"), 2, workloads.Register{}, workloads.Bank{}, &workloads.Transactions{})
 	})
+	t.Run("postgres-replicas.yaml", func(t *testing.T) {
+		testtier.Nightly(t, "runs more real servers")
+		t.Parallel()
+		works(t, "postgres-replicas.yaml", dockertest.Containers(t, "postgres:15"), 3, workloads.Register{})
+	})
 }
 
 func works(t *testing.T, file string, world cluster.World, nodes int, samplers ...harness.Sampler) {

@@ -112,13 +112,14 @@ type Report struct {
 	round   Round
 	amiss   []account.Comparison // of the objects whose reads lack something or differ
 	queues  []*account.Object
-	periods calm.Periods // see Periods
+	newest  map[string]time.Duration // the last invocation of a write that each replica returned
+	periods calm.Periods             // see Periods
 }
 
 // Compare compares the reads of a round. The report is incomplete if ctx has ended. Visit, if not nil, is called for
 // each update that ReadBack counts.
 func Compare(ctx context.Context, run *history.Run, rules account.Rules, round Round, visit func(*account.Update)) *Report {
-	r := &Report{run: run, claim: policy.Of(run.Manifest.Claim), rules: rules, round: round}
+	r := &Report{run: run, claim: policy.Of(run.Manifest.Claim), rules: rules, round: round, newest: map[string]time.Duration{}}
 	for object := range Objects(ctx, run, rules) {
 		reads, began := round.lastReads(run, object)
 		if len(reads) == 0 {
@@ -128,6 +129,7 @@ func Compare(ctx context.Context, run *history.Run, rules account.Rules, round R
 		for i := 0; visit != nil && i < len(owed); i++ {
 			visit(owed[i])
 		}
+		r.noteNewest(reads)
 		if object.Shape == account.Queue {
 			r.queues = append(r.queues, object)
 		}
@@ -160,6 +162,17 @@ func Compare(ctx context.Context, run *history.Run, rules account.Rules, round R
 		}
 	}
 	return r
+}
+
+func (r *Report) noteNewest(reads []*account.Read) {
+	for _, read := range reads {
+		if read.Object.Shape != account.Register {
+			return
+		}
+		if source, _ := read.Source(); source != nil {
+			r.newest[Replica(read.Op)] = max(r.newest[Replica(read.Op)], source.Invoke)
+		}
+	}
 }
 
 // stillBehind leaves out the reads whose replica caught up afterwards. That cannot be assumed after a long wait, when it is

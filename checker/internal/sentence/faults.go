@@ -87,7 +87,7 @@ func understood(events []history.Event, until time.Duration) bool {
 	return !slices.ContainsFunc(events, func(e history.Event) bool {
 		switch e.Type {
 		case history.PhaseBegins, history.Inject, history.Heal, history.Skip, history.Stop, history.Crash, history.Logged, history.Unserved, history.Unlinked, history.Unbegun, history.Members,
-			history.Failover, history.Waited, history.Stall, history.Coverage, history.Quorum, history.Liveness, history.Storm, history.Restart, history.AgedData:
+			history.Failover, history.Waited, history.Stall, history.Listens, history.Coverage, history.Quorum, history.Liveness, history.Storm, history.Restart, history.AgedData:
 			return false
 		}
 		return e.Time <= until

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
@@ -51,7 +53,7 @@ func EveryNodeAnswers(run *history.Run) (violations []anomaly.Violation, answers
 	if policy.Of(run.Manifest.Claim).Available() != history.OnEveryNode || !run.IsTrial() {
 		return nil, 0
 	}
-	limit := outageLimit(run)
+	limit, record := outageLimit(run), sync.OnceValue(func() *service.Record { return service.Of(run) })
 	nodes := map[string]*nodeService{}
 	for _, node := range run.Nodes() {
 		nodes[node] = &nodeService{exempt: exemptions(run, node), lastUse: map[int]time.Duration{}}
@@ -78,7 +80,7 @@ func EveryNodeAnswers(run *history.Run) (violations []anomaly.Violation, answers
 			continue
 		}
 		current.add(o)
-		if current.exceeds(limit) {
+		if current.exceeds(limit) && !record().Overloaded(class, []string{o.Node}, service.Span{From: current.first.Invoke, To: o.Complete}) {
 			violations = append(violations, current.violation(run, class))
 			delete(nodes, o.Node)
 		}

@@ -40,9 +40,13 @@ func lapses(run *history.Run) (violations []anomaly.Violation, gaps []string) {
 		}
 		text := fmt.Sprintf("answered none of %d %s after %s, although it served other requests; example error: %s",
 			requests.tried, lapse.Class, sentence.Seconds(healed), sentence.OneLine(requests.example))
-		if !awaited || !lapse.ServedBefore || lapse.Reply == serving.Refused || wait.Reason != "" || damagedBy(run, node, wait.Time) {
+		mayBeRole := lapse.Reply == serving.Refused && !lapse.NeverDemoted
+		if !awaited || !lapse.ServedBefore || mayBeRole || wait.Reason != "" || damagedBy(run, node, wait.Time) {
 			gaps = append(gaps, fmt.Sprintf("%s %s.", node, text))
 			continue
+		}
+		if lapse.NeverDemoted {
+			text += "; all nodes like it had accepted updates, so it is no demoted primary"
 		}
 		violations = append(violations, anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: wait.Time, Sentence: fmt.Sprintf(
 			"%s did not recover in %s without faults: it %s. If the system needs longer, raise --recovery-timeout.", node, sentence.Seconds(wait.Took), text)})
@@ -69,9 +73,10 @@ func trackReplies(run *history.Run) *serving.Tracker {
 	for _, restart := range eventsOf(run, history.Restart) {
 		end = restart.Time - restart.Took
 	}
-	for o := range run.History.Each() {
+	ordered := run.History.Unpacked() // A packed history is in the order of its keys.
+	for o := range ordered.Each() {
 		if o.Invoke >= warmUp {
-			tracker.EndWarmUp()
+			tracker.EndWarmUp(run.Manifest.Roles)
 			warmUp = history.Never
 		}
 		if class, ok := serving.ClassOf(o, run.Manifest.Kinds); ok && o.Invoke < end {

@@ -19,7 +19,8 @@ import (
 // did not serve again.
 func Violations(run *history.Run) []anomaly.Violation {
 	outages, _ := EveryNodeAnswers(run)
-	return slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(run), outages, noRecovery(run), stuckNodes(run), readBack(run))
+	long, _ := longOutages(run)
+	return slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(run), outages, long, noRecovery(run), stuckNodes(run), readBack(run))
 }
 
 // Gaps are sentences on what a trial did not observe: what became of the acknowledged updates, and whether the nodes
@@ -52,7 +53,8 @@ func GapsOf(run *history.Run) (gaps Gaps, uncoveredUpdates int) {
 	if gap != "" {
 		gaps.Data = []string{gap}
 	}
-	gaps.Service = unserved(run)
+	_, failingKeys := longOutages(run)
+	gaps.Service = append(unserved(run), failingKeys...)
 	first := &gaps.Data
 	if gap == "" {
 		first = &gaps.Service

@@ -31,7 +31,7 @@ func (r *replies) observe(o *history.Operation, kinds history.Kinds, timeout tim
 func (r *replies) endWarmUp() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.tracker.EndWarmUp()
+	r.tracker.EndWarmUp(nil)
 }
 
 // FullRecovery is like Recovery, but each node must serve both reads and updates, as far as its role does.

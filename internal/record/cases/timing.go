@@ -30,6 +30,8 @@ type Timing struct {
 	Count int
 	// Turns adds cases until every node has been hit, for a system whose leader cannot be found.
 	Turns bool
+	// Unaimed keeps the ordinary faults from aiming at the leader, because another system's leader is unknown.
+	Unaimed bool
 	// Measure makes Hold and Rest limits: a fault ends at the failover, and a rest when the system has recovered.
 	// Events of the type history.Waited record both times. No ordinary faults follow.
 	Measure bool
@@ -46,6 +48,9 @@ func (t Timing) String() string {
 	}
 	if t.Turns {
 		text += ":turns"
+	}
+	if t.Unaimed {
+		text += ":unaimed"
 	}
 	if t.Measure {
 		text += ":measure"
@@ -68,6 +73,8 @@ func Parse(word string) (Timing, error) {
 			return t, fmt.Errorf("%q: %s is given twice", word, key)
 		case option == "turns":
 			t.Turns = true
+		case option == "unaimed":
+			t.Unaimed = true
 		case option == "measure":
 			t.Measure = true
 		case key == "count":
@@ -83,7 +90,7 @@ func Parse(word string) (Timing, error) {
 			}
 			*lengths[key] = length
 		default:
-			return t, fmt.Errorf("%q: unknown option %q; choose from for=, rest=, search=, count=, turns and measure", word, option)
+			return t, fmt.Errorf("%q: unknown option %q; choose from for=, rest=, search=, count=, turns, unaimed and measure", word, option)
 		}
 		seen[key] = true
 	}

@@ -66,6 +66,8 @@ const (
 	Failover
 	// Unrefuted has the anomalies of transactions that do not refute the isolation level, and those of Order.
 	Unrefuted
+	// Unaffected is for a guarantee that says nothing about what operations return. The rest of the claim decides that.
+	Unaffected
 )
 
 // Needs is a set of things that a trial does only if a guarantee needs them.
@@ -89,6 +91,8 @@ const (
 	OldUpdates
 	// FaultsApart are faults whose starts and ends are further apart than the bound.
 	FaultsApart
+	// LongFault is a fault that outlasts the bound, and a wait for recovery that does so too.
+	LongFault
 )
 
 // Workloads are the models, by name, to which a guarantee applies. The zero value has all.
@@ -129,6 +133,7 @@ type Checks[F any] interface {
 	LosesAtMost(context.Context, Guarantee) F
 	Isolation(context.Context, Guarantee) F
 	Causal(context.Context, Guarantee) F
+	Available(context.Context, Guarantee) F
 }
 
 type row[F any] struct {
@@ -187,6 +192,10 @@ func table[F any]() []row[F] {
 			Allows: Failover, Limits: true, LimitsLoss: true,
 			Workloads: accounted, Needs: Agreement | FaultsApart,
 		}, Checks[F].LosesAtMost},
+		{Rules{
+			Name: "unavailable for at most", Prefix: "unavailable for at most ", Bound: Duration, Example: "10s",
+			Allows: Unaffected, Timeless: true, AnyValue: true, Needs: LongFault,
+		}, Checks[F].Available},
 		level("read uncommitted", timeless),
 		level("read committed", timeless),
 		level("monotonic atomic view", timeless),

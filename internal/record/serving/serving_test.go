@@ -11,7 +11,7 @@ import (
 func TestConflictIsARefusal(t *testing.T) {
 	for message, lapses := range map[string]bool{Conflict + "HTTP status 409": false, "HTTP status 500": true} {
 		var tracker Tracker
-		tracker.EndWarmUp()
+		tracker.EndWarmUp(nil)
 		for i, o := range []history.Operation{
 			{Kind: history.Write, Outcome: history.OK},
 			{Kind: history.Read, Outcome: history.OK},

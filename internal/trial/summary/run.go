@@ -68,6 +68,12 @@ func Of(run *history.Run, result checker.Result) Summary {
 	}
 	if figures.Settling < 0 { // An update that seems lost may only be late.
 		s.Add("timing", run.Timing())
+		if result.Unsettled != "" {
+			s.Add("the data is", result.Unsettled)
+		}
+	}
+	if s.Verdict == Pass && run.IsTrial() {
+		s.addService(figures)
 	}
 	s.addWarnings(xslices.Filter(result.Warnings, func(text string) bool { return !slices.Contains(warned, text) }))
 	if violations := result.Foremost(claim); s.Verdict == Fail {

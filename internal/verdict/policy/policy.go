@@ -91,7 +91,12 @@ func (p Policy) Bound(what guarantee.Needs) (longest time.Duration) {
 // Linearizable reports whether the claim is linearizability, apart from the anomalies that it allows by name.
 func (p Policy) Linearizable() bool {
 	strict := p.some(func(g guarantee.Guarantee) bool { return g.Allows == guarantee.Nothing })
-	return len(p.expect) == 0 && (len(p.guarantees) == 0 || strict)
+	return len(p.expect) == 0 && (!p.HasConsistency() || strict)
+}
+
+// HasConsistency reports whether some guarantee is about what operations return.
+func (p Policy) HasConsistency() bool {
+	return p.some(func(g guarantee.Guarantee) bool { return g.Allows != guarantee.Unaffected })
 }
 
 // OnlyGuarantees reports whether the claim consists of guarantees that are weaker than linearizability, and exceptions.

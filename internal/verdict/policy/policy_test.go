@@ -47,7 +47,7 @@ func TestTableHasTheNamesOfPackageHistory(t *testing.T) {
 		history.Linearizable, history.Sequential, history.LinearizableWrites,
 		history.MonotonicReads, history.ReadYourWrites, history.MonotonicWrites, history.WritesFollowReads,
 		history.StaleByTime, history.StaleByVersions, history.Converges, history.CounterBounds,
-		history.LastWriterWins, history.AddWins, history.LinearizableWhenHealthy, history.LosesAtMost,
+		history.LastWriterWins, history.AddWins, history.LinearizableWhenHealthy, history.LosesAtMost, history.UnavailableForAtMost,
 	}, history.Isolation)
 	p := Of(history.Claim{Guarantees: guarantee.Forms()})
 	var got []string

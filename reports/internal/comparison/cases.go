@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
@@ -45,8 +46,8 @@ type Case struct {
 	Lost counts.Bounds `json:"lost_writes"`
 	// LostSeconds is the time from which a side kept no write, as a mean over those faults.
 	LostSeconds Mean `json:"lost_seconds"`
-	// LongestRecovery is the longest time after a single fault until all nodes answered and no more writes were
-	// discarded. It is negative if a recovery was not seen.
+	// LongestRecovery is the longest time after a single fault until all nodes served and had caught up, and no more
+	// writes were discarded. It is negative if a recovery was not seen.
 	LongestRecovery time.Duration `json:"longest_recovery_ns,omitempty"`
 
 	faults []measure.Fault // including the undecided ones
@@ -58,8 +59,10 @@ type Uptime struct {
 	Share float64 `json:"share"`
 	*Interval
 	LongestOutage time.Duration `json:"longest_outage_ns"`
+	// Unmeasured is the time, of all faults together, in which no request showed whether the group served. Share leaves it out.
+	Unmeasured time.Duration `json:"unmeasured_ns,omitempty"`
 
-	services []measure.Service // one for each fault
+	services []service.Timeline // one for each fault
 }
 
 // wholePhase is the Role of the case that covers the faults phase.
@@ -95,6 +98,9 @@ func (k caseKey) title() string {
 	case wholePhase:
 		return "whole faults phase"
 	}
+	if k.family == history.FamilyClock.Name {
+		return "one clock wrong"
+	}
 	victim := k.role
 	if k.role == cases.Unaimed {
 		victim = "nodes"
@@ -112,7 +118,9 @@ func (s *System) measureRuns(runs []view.Cleaned) {
 	var held [][]string
 	for _, entry := range runs {
 		run, err := withHistory(entry.Unclean.Run)
-		held = append(held, measure.Held(run, entry.Unclean.Result))
+		if !isClockCase(entry) {
+			held = append(held, measure.Held(run, entry.Unclean.Result))
+		}
 		if isMeasurement(entry) {
 			continue
 		}
@@ -121,11 +129,16 @@ func (s *System) measureRuns(runs []view.Cleaned) {
 			continue
 		}
 		figures := measure.Run(run, entry.Unclean.Result)
+		if isClockCase(entry) {
+			s.addClockCase(figures)
+			continue
+		}
 		figures.Phase.Role = wholePhase
 		for _, f := range append(figures.Faults, figures.Phase) {
 			s.addFault(f)
 		}
 		s.unclassified = s.unclassified || figures.Unclassified
+		s.addLags(figures.Lags)
 		s.calm.Add(figures.Calm)
 		s.faulty.Add(figures.Faulty)
 	}
@@ -156,6 +169,19 @@ func withHistory(run *history.Run) (*history.Run, error) {
 // isMeasurement reports whether the run measured its system before the comparison. It then counts only for the verdict.
 func isMeasurement(entry view.Cleaned) bool {
 	return slices.ContainsFunc(entry.Run.Events, func(e history.Event) bool { return e.Case == cases.Measurement })
+}
+
+// isClockCase reports whether the run had only the case of a wrong clock.
+func isClockCase(entry view.Cleaned) bool {
+	return slices.ContainsFunc(entry.Run.Events, func(e history.Event) bool { return e.Case == cases.Clock })
+}
+
+// addClockCase charges the run's one fault with all its losses, because a wrong timestamp stays after the clock is right.
+func (s *System) addClockCase(figures measure.Figures) {
+	for _, f := range figures.Faults {
+		f.Loss = figures.Phase.Loss
+		s.addFault(f)
+	}
 }
 
 func (s *System) addFault(f measure.Fault) {
@@ -226,14 +252,15 @@ func uptime(sides []measure.Side, class serving.Class) *Uptime {
 	for _, side := range sides {
 		if s := side.During[class]; s.Measured() {
 			u.services = append(u.services, s)
+			u.Unmeasured += s.Length() - s.Observed()
 			u.LongestOutage = max(u.LongestOutage, s.Longest().Length())
-			parts = append(parts, part{int(s.Up().Milliseconds()), int(s.Length().Milliseconds())})
+			parts = append(parts, part{int(s.Up().Milliseconds()), int(s.Observed().Milliseconds())})
 		}
 	}
 	if len(parts) == 0 {
 		return nil
 	}
-	u.Share = xslices.Sum(u.services, measure.Service.Up).Seconds() / xslices.Sum(u.services, measure.Service.Length).Seconds()
+	u.Share = xslices.Sum(u.services, service.Timeline.Up).Seconds() / xslices.Sum(u.services, service.Timeline.Observed).Seconds()
 	u.Interval = shareInterval(parts)
 	return &u
 }

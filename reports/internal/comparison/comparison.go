@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
@@ -69,6 +70,10 @@ type System struct {
 	// AsClaimed is a share of runs, its interval plain Wilson.
 	AsClaimed Share `json:"as_claimed"`
 
+	// Nodes is the size of the cluster, and Lag the greatest lag of any replica in any run.
+	Nodes int           `json:"nodes,omitempty"`
+	Lag   time.Duration `json:"lag_ns,omitempty"`
+
 	// Cases have the availability by time and the losses, for each kind of fault.
 	Cases []Case `json:"cases,omitempty"`
 	// Kept names the strongest guarantees that were checked and held in every run, whether claimed or not.
@@ -118,7 +123,10 @@ type System struct {
 	P99During       Mean `json:"latency_seconds_p99_during"`
 
 	calm, faulty measure.StaleCurve
-	unclassified bool // as in measure.Figures
+	unclassified bool            // as in measure.Figures
+	lags         service.Lags    // of the run with the greatest
+	stalls       []time.Duration // of the harness itself
+	clockNote    string          // on what an unrequested clock case found
 	timing       string
 	compared     int // the runs that count for the figures
 
@@ -209,11 +217,13 @@ func newSystemOf(tried Tried, runs []view.Cleaned) System {
 	if len(runs) == 0 {
 		return s
 	}
-	s.Name, s.Claim, s.shown = runs[0].Name(), view.Admission(runs[0]), runs[0]
-	s.worst = runs[0]
-	compared := slices.DeleteFunc(slices.Clone(runs), isMeasurement)
+	judged := s.withoutClockCase(runs)
+	s.Name, s.Claim, s.shown = judged[0].Name(), view.Admission(judged[0]), judged[0]
+	s.worst, s.Nodes = judged[0], len(judged[0].Run.Manifest.Nodes)
+	compared := slices.DeleteFunc(slices.Clone(judged), func(e view.Cleaned) bool { return isMeasurement(e) || isClockCase(e) })
 	results := xslices.Map(compared, func(entry view.Cleaned) checker.Result { return entry.Result })
-	for _, entry := range runs {
+	for _, entry := range judged {
+		s.addStalls(entry.Run.Events)
 		r := entry.Result
 		parts, promises := r.Parts, slices.Clone(r.Guarantees)
 		if parts == nil {
@@ -315,7 +325,7 @@ func (s *System) measureRecovery(results []checker.Result) {
 
 // measureSpeed sets throughput and latencies.
 func (s *System) measureSpeed(results []checker.Result) {
-	service := func(phase func(statistics.Statistics) statistics.Service, of func(statistics.Service) (float64, bool)) Mean {
+	meanOver := func(phase func(statistics.Statistics) statistics.Service, of func(statistics.Service) (float64, bool)) Mean {
 		return meanOf(results, func(r checker.Result) (float64, bool) { return of(phase(r.Statistics)) })
 	}
 	before := func(s statistics.Statistics) statistics.Service { return s.Before }
@@ -324,9 +334,9 @@ func (s *System) measureSpeed(results []checker.Result) {
 	perSecond := func(s statistics.Service) (float64, bool) { return s.PerSecond, s.Operations > 0 }
 	p50 := func(s statistics.Service) (float64, bool) { return s.P50.Seconds(), s.OK > 0 }
 	p99 := func(s statistics.Service) (float64, bool) { return s.P99.Seconds(), s.OK > 0 }
-	s.PerSecondBefore, s.PerSecondDuring = service(before, perSecond), service(during, perSecond)
-	s.P50Before, s.P99Before = service(before, p50), service(before, p99)
-	s.P50During, s.P99During = service(during, p50), service(during, p99)
+	s.PerSecondBefore, s.PerSecondDuring = meanOver(before, perSecond), meanOver(during, perSecond)
+	s.P50Before, s.P99Before = meanOver(before, p50), meanOver(before, p99)
+	s.P50During, s.P99During = meanOver(during, p50), meanOver(during, p99)
 }
 
 func plus(a, b counts.Sides) counts.Sides {

@@ -29,6 +29,7 @@ func Write(dir string, c Comparison) error {
 func NewPage(path string, c Comparison) (view.Page, error) {
 	overview := view.Comparison{
 		Banner: c.banner(), Sentences: c.sentences(), Grids: c.grids(), Facts: c.facts(), Times: c.timelines(), Stale: c.stalePlots(),
+		Setup: c.setup(), Lags: c.lagPlots(),
 		Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command,
 	}
 	listed := c.Schedules[:min(len(c.Schedules), maxSeeds)]

@@ -68,7 +68,8 @@ func (s System) keptInWords() string {
 }
 
 func (c Comparison) notes() []string {
-	notes := xslices.FlatMap(c.Systems, System.leaderNote)
+	notes := xslices.FilterMap(c.Systems, func(s System) (string, bool) { return s.clockNote, s.clockNote != "" })
+	notes = append(notes, xslices.FlatMap(c.Systems, System.leaderNote)...)
 	if slices.ContainsFunc(c.Systems, func(s System) bool { return s.unclassified }) {
 		notes = append(notes, "the workload does not say which of its operations only read, so they all count as writes")
 	}
@@ -105,7 +106,7 @@ func (s System) leaderNote() []string {
 	doubtful := slices.ContainsFunc(faults, func(f measure.Fault) bool {
 		writes := f.Majority.During[serving.Updates]
 		course, _ := courseOf(writes)
-		hiccups := (course == irregular || course == interrupted) && writes.Up() >= writes.Length()*9/10
+		hiccups := (course == irregular || course == interrupted) && writes.Up() >= writes.Observed()*9/10
 		return f.Undecided != "" || course != always && !hiccups
 	})
 	if doubtful && !s.shown.Run.Manifest.NoFailover {
@@ -182,7 +183,7 @@ var decidingCases = []caseKey{
 
 // untested lists what the runs left out.
 func (s System) untested(runs []view.Cleaned) []string {
-	lines := s.missingCases(runs)
+	lines := append(s.missingCases(runs), s.missingClockCase(runs)...)
 	promises := xslices.FlatMap(runs, func(e view.Cleaned) []checker.Promise { return e.Result.Promises })
 	caveats := counts.Caveats(xslices.FlatMap(runs, func(e view.Cleaned) []counts.Caveat { return e.Result.Caveats }))
 	caveats = slices.DeleteFunc(caveats, func(c counts.Caveat) bool { // promises get lines of their own

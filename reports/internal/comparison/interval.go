@@ -53,12 +53,9 @@ func Wilson(count, of int) Interval {
 // A part is one run's contribution to a share.
 type part struct{ count, of int }
 
-// shareInterval is Wilson's, with the number of trials cut down to so many
-// independent ones as would vary like the runs do among each other, and
-// Student's t for the few runs (Franco, Little, Louis, Slud: Comparative Study of
-// Confidence Intervals for Proportions in Complex Sample Surveys, J. Survey Stat.
-// Methodol. 7 (2019)). Runs that do not vary, as when none lost anything, count
-// as one trial each. Nil if fewer than two runs have any trials.
+// shareInterval is Wilson's, with each run as one sample. A run's share can vary no more than one that is either 0 or 1,
+// so that holds whatever the runs are like. The variation among a few runs would miss a rare bad one, and would give a
+// system that lost one write a better interval than one that lost none. It is nil if fewer than two runs have any trials.
 func shareInterval(parts []part) *Interval {
 	var runs, count, of float64
 	for _, p := range parts {
@@ -70,19 +67,7 @@ func shareInterval(parts []part) *Interval {
 	if runs < 2 {
 		return nil
 	}
-	share := count / of
-	var squares float64
-	for _, p := range parts {
-		off := float64(p.count) - share*float64(p.of)
-		squares += off * off
-	}
-	const roundingError = 1e-9
-	if squares < roundingError {
-		return new(wilson(share, runs, normal))
-	}
-	variance := squares / (of * of) * runs / (runs - 1)
-	independent := min(of, share*(1-share)/variance)
-	return new(wilson(share, independent, student(int(runs)-1)))
+	return new(wilson(count/of, runs, normal))
 }
 
 // meanInterval is Student's, of a figure that cannot be negative. Nil of fewer

@@ -40,9 +40,8 @@ func TestIntervalsNeedTwoRuns(t *testing.T) {
 	}
 }
 
-// Intervals of means hold the truth 19 times in 20, those of shares hardly less:
-// 92 times in 100 with three runs. Plain Wilson intervals hold it 31 times where the
-// operations of one run are alike, as they are here.
+// Intervals of means hold the truth 19 times in 20, and those of shares at least as often. Plain Wilson intervals
+// hold it 31 times in 100 where the operations of one run are alike, as they are here.
 func TestCoverage(t *testing.T) {
 	const trials = 4000
 	random := rand.New(rand.NewPCG(3, 4))
@@ -78,9 +77,49 @@ func TestCoverage(t *testing.T) {
 		t.Logf("%d runs: shares %.3f (operations taken as independent: %.3f), means %.3f", runs,
 			float64(share)/trials, float64(plain)/trials, float64(mean)/trials)
 		for name, hits := range map[string]int{"shares": share, "means": mean} {
-			if covered := float64(hits) / trials; covered < 0.91 || covered > 0.98 {
+			if covered := float64(hits) / trials; covered < 0.94 || name == "means" && covered > 0.98 {
 				t.Errorf("%s of %d runs: the interval holds the truth %.3f of the times", name, runs, covered)
 			}
 		}
+	}
+}
+
+func TestSharesCoverRareBadRuns(t *testing.T) {
+	const trials, writes, usualLoss = 2000, 2000, 2
+	random := rand.New(rand.NewPCG(5, 6))
+	for _, runs := range []int{3, 5, 10, 30} {
+		for _, bad := range []struct {
+			chance float64
+			loss   int
+		}{{0.2, 200}, {0.02, 1000}, {0.2, writes}, {0.5, writes}} {
+			truth, hits := (bad.chance*float64(bad.loss)+(1-bad.chance)*usualLoss)/writes, 0
+			for range trials {
+				parts := make([]part, runs)
+				for i := range parts {
+					parts[i] = part{usualLoss, writes}
+					if random.Float64() < bad.chance {
+						parts[i].count = bad.loss
+					}
+				}
+				if got := shareInterval(parts); got.Low <= truth && truth <= got.High {
+					hits++
+				}
+			}
+			// With runs that lose everything or nothing, Wilson's interval is exact only on average.
+			if covered := float64(hits) / trials; covered < 0.88 || bad.loss < writes && covered < 0.93 {
+				t.Errorf("%d runs, of which %+v: the interval holds the truth %.3f of the times", runs, bad, covered)
+			}
+		}
+	}
+}
+
+func TestIntervalsDoNotFavorTheWorseSystem(t *testing.T) {
+	var better Interval
+	for lost := range 2001 {
+		got := *shareInterval([]part{{0, 2000}, {0, 2000}, {0, 2000}, {0, 2000}, {lost, 2000}})
+		if got.Low < better.Low || got.High < better.High {
+			t.Fatalf("%d lost writes give %+v, and one fewer %+v", lost, got, better)
+		}
+		better = got
 	}
 }

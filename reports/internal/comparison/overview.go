@@ -7,10 +7,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
-	"github.com/rashomon-io/rashomon/reports/internal/measure"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -88,6 +89,9 @@ func origin(entry view.Cleaned) string {
 	if isMeasurement(entry) {
 		return " in the run that measured its timing"
 	}
+	if isClockCase(entry) {
+		return " with a wrong clock"
+	}
 	return ""
 }
 
@@ -147,7 +151,7 @@ func (u *Uptime) verb() string {
 	if u == nil {
 		return ""
 	}
-	wentOn := slices.ContainsFunc(u.services, func(s measure.Service) bool { return s.Longest().To < s.To })
+	wentOn := slices.ContainsFunc(u.services, func(s service.Timeline) bool { return s.Resumes(s.Longest()) })
 	switch {
 	case u.Share >= mostly:
 		return "served"
@@ -160,6 +164,8 @@ func (u *Uptime) verb() string {
 func (s System) anomalyClauses() (clauses []string) {
 	lossy := xslices.Find(s.Cases, func(c Case) bool { return c.Lost.Certain > 0 && c.Role != wholePhase })
 	switch {
+	case lossy.Family == history.FamilyClock.Name && s.LostCommits.Count == 0:
+		clauses = append(clauses, "lost writes with a wrong clock")
 	case lossy.LostSeconds.Mean > 0 && !lossy.NoLeader:
 		clauses = append(clauses, "lost "+lossy.lostTime()+" of writes ("+lossy.key().title()+")")
 	case lossy.Role == cases.Mixed:

@@ -66,7 +66,7 @@ func schedules(all [][]view.Cleaned) []Schedule {
 	bySeed := map[uint64]*Schedule{}
 	for i, runs := range all {
 		for _, entry := range runs {
-			if isMeasurement(entry) {
+			if isMeasurement(entry) || isClockCase(entry) && len(runs) > 1 && !isClockCase(runs[0]) {
 				continue
 			}
 			seed := entry.Run.Manifest.Seed

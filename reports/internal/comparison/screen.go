@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
@@ -71,19 +72,19 @@ const (
 )
 
 // courseOf also returns when the service resumed or ceased, or for how long it was interrupted. It ignores 2 % of the time.
-func courseOf(s measure.Service) (course, time.Duration) {
+func courseOf(s service.Timeline) (course, time.Duration) {
 	slack := s.Length() / 50
 	outage := s.Longest()
 	switch {
-	case s.Measured() && s.Length()-s.Up() <= slack && outage.Length() < 2*measure.Noticeable:
+	case s.Measured() && s.Down() <= slack && outage.Length() < 2*service.Noticeable:
 		return always, 0
-	case s.Up() <= min(slack, measure.Noticeable):
+	case s.Up() <= min(slack, service.Noticeable):
 		return never, 0
-	case s.Length()-s.Up()-outage.Length() > slack:
+	case s.Down()-outage.Length() > slack:
 		return irregular, 0
-	case outage.To == s.To:
+	case !s.Resumes(outage):
 		return ceased, outage.From - s.From
-	case outage.From-s.From <= min(slack, outage.Length()/4):
+	case outage.From-s.From <= min(slack, outage.Length()/4) || slices.Contains(s.Unmeasured, service.Span{From: s.From, To: outage.From}):
 		return resumed, outage.To - s.From
 	}
 	return interrupted, outage.Length()
@@ -124,6 +125,9 @@ func (u *Uptime) inWords() view.Cell {
 	}
 	switch course, at := u.course(); course {
 	case always:
+		if silence := u.doubtfulSilence(); silence > 0 {
+			return view.Cell{Text: "≤ " + brief(silence) + " gap", Mood: partial}
+		}
 		return view.Cell{Text: "yes", Mood: good}
 	case never:
 		return view.Cell{Text: "no", Mood: bad}
@@ -150,7 +154,25 @@ func (u *Uptime) outage() view.Cell {
 	if u == nil {
 		return view.Cell{Text: view.Unmeasured}
 	}
-	return view.Cell{Text: brief(u.LongestOutage)}
+	switch silence := u.doubtfulSilence(); {
+	case silence == 0:
+		return view.Cell{Text: brief(u.LongestOutage)}
+	case u.LongestOutage < service.Noticeable:
+		return view.Cell{Text: "≤ " + brief(silence)}
+	default:
+		return view.Cell{Text: fmt.Sprintf("%.1f–%s", u.LongestOutage.Seconds(), brief(silence))}
+	}
+}
+
+// doubtfulSilence returns the longest time without an answer, if nobody asked in a notable part of it. Otherwise it is 0.
+func (u *Uptime) doubtfulSilence() (longest time.Duration) {
+	for _, s := range u.services {
+		longest = max(longest, s.LongestSilence())
+	}
+	if longest-u.LongestOutage < 2*service.DefaultInterval {
+		return 0
+	}
+	return longest
 }
 
 // loss gives the mean of the faults, so that the count and the time belong together.
@@ -178,7 +200,7 @@ func brief(d time.Duration) string {
 	switch {
 	case d == 0:
 		return "0 s"
-	case d < measure.Noticeable:
+	case d < service.Noticeable:
 		return fmt.Sprintf("%d ms", max(d.Milliseconds(), 1))
 	}
 	return fmt.Sprintf("%.1f s", d.Seconds())
@@ -206,7 +228,7 @@ func (c Comparison) costs() view.Grid {
 		if missing := s.Recovered.Of - s.Recovered.Count; missing > 0 {
 			row.Notes = []string{fmt.Sprintf("no recovery from the last fault was seen in %d of %s", missing, view.Counted(s.Recovered.Of, "run"))}
 		} else if s.recoveryInWords() == recoveryNotSeen {
-			row.Notes = []string{"after one fault, the next began before every node had answered again"}
+			row.Notes = []string{"after one fault, the next began before every node had recovered"}
 		}
 		return row, len(s.Runs) > 0
 	})

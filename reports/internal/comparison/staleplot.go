@@ -12,15 +12,6 @@ import (
 // minPairs is the number of samples that a point of a plot needs.
 const minPairs = 20
 
-// The area of a plot inside its axes, in the units of the "plot" template.
-const (
-	plotLeft, plotWidth    = 48.0, 340.0
-	plotBottom, plotHeight = 160.0, 150.0
-)
-
-// lineColors are variables of page.css.
-var lineColors = []string{"ok", "failed", "unknown", "p99", "bad-edge", "faint"}
-
 // stalePlots shows how likely a read is to miss a write, against the time since the write was acknowledged.
 func (c Comparison) stalePlots() []view.Plot {
 	return xslices.Filter([]view.Plot{
@@ -42,10 +33,12 @@ func (c Comparison) stalePlot(title string, curveOf func(System) measure.StaleCu
 	}
 	top := xslices.Find([]float64{0.02, 0.1, 0.2, 0.5, 1}, func(top float64) bool { return top >= highest })
 	// The axis is logarithmic, and element i of a curve lies between i-1 and i doublings of a millisecond.
-	x := func(doublings float64) float64 { return math.Round(plotLeft + plotWidth*(doublings+1)/float64(last+1)) }
-	y := func(share float64) float64 { return math.Round(plotBottom - plotHeight*share/top) }
+	x := func(doublings float64) float64 {
+		return math.Round(view.PlotLeft + view.PlotWidth*(doublings+1)/float64(last+1))
+	}
+	y := func(share float64) float64 { return math.Round(view.PlotBottom - view.PlotHeight*share/top) }
 
-	plot := view.Plot{Title: title}
+	plot := view.Plot{Title: title, Shows: "probability of a stale read", Axis: "time since the write was acknowledged"}
 	for _, share := range []float64{0, top / 2, top} {
 		plot.YTicks = append(plot.YTicks, view.PlotPoint{Y: y(share), Text: fmt.Sprintf("%.0f %%", 100*share)})
 	}
@@ -55,7 +48,7 @@ func (c Comparison) stalePlot(title string, curveOf func(System) measure.StaleCu
 		}
 	}
 	for n, s := range systems {
-		line := view.PlotLine{Name: s.Name + " (never stale)", Color: lineColors[n%len(lineColors)], Dashed: n%2 == 1}
+		line := view.PlotLine{Name: s.Name + " (never stale)", Color: view.LineColor(n), Dashed: n%2 == 1}
 		for i, point := range curveOf(s) {
 			if point.Stale > 0 {
 				line.Name = s.Name

@@ -15,6 +15,10 @@ func (c Comparison) writeScreen(w io.Writer) {
 		view.WriteWrapped(w, "", 2, s.Status+": "+s.Name+" "+s.Reason)
 	}
 	fmt.Fprintln(w)
+	for _, fact := range c.setup() {
+		fact.WriteText(w)
+	}
+	fmt.Fprintln(w)
 	for _, grid := range c.grids() {
 		grid.WriteText(w)
 		fmt.Fprintln(w)

@@ -63,6 +63,9 @@ func (r blockRow) timeline(axis measure.Span) view.AlignedSystem {
 			for _, outage := range longest(s.Outages) {
 				marks = append(marks, mark("down", outage))
 			}
+			for _, gap := range longest(s.Unmeasured) {
+				marks = append(marks, mark("unmeasured", gap))
+			}
 			addLane(name+[]string{" reads", " writes"}[class], marks)
 		}
 	}

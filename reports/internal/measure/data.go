@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // data relates a run's reads to its updates. It is empty for models whose operations have an unknown meaning.
@@ -37,7 +38,7 @@ func newData(run *history.Run, result checker.Result) *data {
 		all.Add(o.Process%max(run.Manifest.Concurrency, 1), o)
 	}
 	d.objects = all.Objects
-	end := loadEnd(run)
+	end := service.LoadEnd(run)
 	for _, object := range d.objects {
 		writers := map[int64]*account.Update{}
 		for _, u := range object.Updates {

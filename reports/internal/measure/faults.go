@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // A Fault is a single fault, or a series of them if its Role is cases.Mixed.
@@ -46,16 +47,16 @@ func faultsOf(run *history.Run, phase Span) (faults []Fault) {
 				break
 			}
 			faults = faults[:len(faults)-1]
-			f = Fault{Span: Span{last.From, max(last.To, f.To)}, Role: cases.Mixed, healed: max(last.healed, f.healed)}
+			f = Fault{Span: Span{From: last.From, To: max(last.To, f.To)}, Role: cases.Mixed, healed: max(last.healed, f.healed)}
 		}
 		faults = append(faults, f)
 	}
 	faults = slices.DeleteFunc(faults, func(f Fault) bool { return f.Length() <= 0 })
 	sides := statistics.SidesOf(run)
-	end := loadEnd(run)
+	end := service.LoadEnd(run)
 	for i := range faults {
 		f := &faults[i]
-		f.Context = Span{max(f.From-f.Length()/8, 0), min(f.To+f.Length(), end)}
+		f.Context = Span{From: max(f.From-f.Length()/8, 0), To: min(f.To+f.Length(), end)}
 		if i > 0 {
 			f.Context.From = max(f.Context.From, faults[i-1].To)
 		}
@@ -86,10 +87,10 @@ func injected(run *history.Run, phase Span) (faults []Fault) {
 		}
 	}
 	for _, e := range run.Events {
-		if e.Type != history.Inject || e.Case == cases.Search || !phase.contains(e.Time) {
+		if e.Type != history.Inject || e.Case == cases.Search || !phase.Contains(e.Time) {
 			continue
 		}
-		f := Fault{Span: Span{e.Time, phase.To}, Event: e, Role: RoleOf(e), healed: phase.To}
+		f := Fault{Span: Span{From: e.Time, To: phase.To}, Event: e, Role: RoleOf(e), healed: phase.To}
 		if f.Role == cases.Mixed && e.Of().On == history.OnClocks {
 			continue
 		}
@@ -110,6 +111,8 @@ func RoleOf(e history.Event) string {
 	switch {
 	case family.Instant:
 		return cases.Mixed
+	case e.Case == cases.Clock:
+		return cases.Unaimed
 	case e.Case == cases.Leader, e.Case == cases.Follower, e.Case == cases.Unaimed:
 		return e.Case
 	case e.Case != "", !family.Cuts && !family.Away, e.OnlyClients():

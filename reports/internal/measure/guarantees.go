@@ -3,6 +3,7 @@ package measure
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -63,7 +64,21 @@ func Held(run *history.Run, result checker.Result) (held []string) {
 			held = append(held, claimed.Guarantee)
 		}
 	}
+	if !readsSeveralReplicas(run) {
+		held = slices.DeleteFunc(held, func(name string) bool { return strings.HasPrefix(name, history.Converges) })
+	}
 	return xslices.Distinct(held)
+}
+
+// readsSeveralReplicas reports whether the final reads could have shown replicas that differ.
+func readsSeveralReplicas(run *history.Run) bool {
+	final, replicas := run.PhaseBegins(history.Final), map[string]bool{}
+	for o := range run.History.Each() {
+		if o.Invoke >= final && o.Outcome == history.OK {
+			replicas[o.Server()] = true
+		}
+	}
+	return len(replicas) > 1
 }
 
 func holds(run history.Run, result checker.Result, name string) bool {

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
@@ -64,7 +65,7 @@ func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
 	}
 	wipes := l.setWipesAside(faults)
 	for i := range faults {
-		room := Span{0, history.Never}
+		room := Span{From: 0, To: history.Never}
 		if i > 0 {
 			room.From = faults[i-1].To
 		}
@@ -120,7 +121,7 @@ func (l *ledger) findLost(result checker.Result) (complete bool) {
 		times = xslices.FilterMap(result.Lost, func(loss counts.Loss) (time.Duration, bool) { return loss.At, loss.Certain })
 	}
 	for _, at := range times {
-		candidates := l.acknowledgedIn(Span{at, at + 1})
+		candidates := l.acknowledgedIn(Span{From: at, To: at + 1})
 		if u := xslices.Find(candidates, func(u *account.Update) bool { return !l.lost[u] }); u != nil {
 			l.lost[u] = true
 		}
@@ -163,7 +164,7 @@ func (l *ledger) assignSpan(to *Loss, updates []*account.Update) {
 		l.assign(to, u)
 	}
 	if len(updates) > 1 {
-		to.Spans = append(to.Spans, Span{updates[0].Complete, updates[len(updates)-1].Complete})
+		to.Spans = append(to.Spans, Span{From: updates[0].Complete, To: updates[len(updates)-1].Complete})
 	}
 }
 
@@ -176,7 +177,7 @@ func (l *ledger) setWipesAside(faults []Fault) map[int][]*account.Update {
 		if f.Role != cases.Mixed && !f.Event.Of().Ends {
 			continue
 		}
-		wiped := suffix(l.acknowledgedIn(Span{0, f.From}), l.kept, l.isLost)
+		wiped := suffix(l.acknowledgedIn(Span{From: 0, To: f.From}), l.kept, l.isLost)
 		mostlyProven := 2*xslices.Count(wiped, l.isLost) > len(wiped) // else they were merely overwritten
 		if !mostlyProven || wiped[0].Complete >= max(faults[i-1].From, f.From-minWipe) {
 			continue
@@ -217,10 +218,12 @@ func (l *ledger) assignFailover(f *Fault, room Span) {
 	loses := func(o *history.Operation) bool { return onMajority(o) == (majorityLost && f.parts != nil) }
 
 	failover := f.Majority.During[serving.Updates].Longest()
-	failedOver := failover.Length() >= Noticeable && failover.To < f.To
+	failedOver := failover.Length() >= service.Noticeable && failover.To < f.To
+	// If the others did not need the victims, their own losses are conflicts, and so are the victims' after they returned.
+	needed := failover.Length() >= service.Noticeable
 	survived, missed := maps.Clone(l.kept), updateSet{}
-	after := Span{f.From, room.To}
-	for _, read := range l.sampleReads(func(read *account.Read) bool { return after.contains(read.Op.Invoke) && !loses(read.Op) }) {
+	after := Span{From: f.From, To: room.To}
+	for _, read := range l.sampleReads(func(read *account.Read) bool { return after.Contains(read.Op.Invoke) && !loses(read.Op) }) {
 		for _, u := range l.sources(read) {
 			survived[u] = !l.lost[u]
 		}
@@ -231,7 +234,10 @@ func (l *ledger) assignFailover(f *Fault, room Span) {
 		}
 	}
 	if failedOver || f.Event.Of().Ends {
-		before := l.acknowledgedIn(Span{room.From, f.From})
+		before := l.acknowledgedIn(Span{From: room.From, To: f.From})
+		if !needed {
+			before = xslices.Filter(before, func(u *account.Update) bool { return loses(u.Op) })
+		}
 		l.assignSpan(&f.Loss, suffix(before, survived, func(u *account.Update) bool { return l.lost[u] || missed[u] }))
 	}
 
@@ -241,6 +247,9 @@ func (l *ledger) assignFailover(f *Fault, room Span) {
 			return
 		}
 		own = own[:i]
+	}
+	if !needed && len(own) > 0 && own[0].Complete >= f.To {
+		return
 	}
 	unseen := slices.ContainsFunc(own, func(u *account.Update) bool {
 		return l.wiped[u] && (f.covers(u.Op) || missed[u] && u.Complete-own[0].Complete > maxLag)

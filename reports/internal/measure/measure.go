@@ -5,21 +5,16 @@ package measure
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // A Span is a part of a run.
-type Span struct{ From, To time.Duration }
-
-// Length returns the span's duration.
-func (s Span) Length() time.Duration { return s.To - s.From }
-
-func (s Span) contains(t time.Duration) bool { return s.From <= t && t < s.To }
+type Span = service.Span
 
 // Figures are the measurements of one run. They do not refer to its history.
 type Figures struct {
@@ -28,6 +23,8 @@ type Figures struct {
 	Phase Fault
 	// Calm is the curve of the warm-up, and Faulty that of the faults phase.
 	Calm, Faulty StaleCurve
+	// Lags are those of the whole run.
+	Lags service.Lags
 	// Unclassified means that the workload does not say of some operations whether they read or write.
 	Unclassified bool
 }
@@ -36,46 +33,40 @@ type Figures struct {
 type Side struct {
 	Nodes []string
 	// During covers the fault, and Around also some time before and after it. The index is a serving.Class.
-	During, Around [len(serving.Classes)]Service
+	During, Around [len(serving.Classes)]service.Timeline
 }
 
 // Run measures a run whose history is not packed.
 func Run(run *history.Run, result checker.Result) Figures {
 	phase := faultsPhase(run)
-	requests := newRequests(run)
+	record, lags := service.Of(run), service.LagsOf(run)
 	data := newData(run, result)
-	figures := Figures{Faults: faultsOf(run, phase), Phase: Fault{Span: phase, Anywhere: Side{Nodes: run.Nodes()}}}
-	requests.measure(&figures.Phase.Anywhere, phase, phase)
+	figures := Figures{Lags: lags, Faults: faultsOf(run, phase), Phase: Fault{Span: phase, Anywhere: Side{Nodes: run.Nodes()}}}
+	figures.Phase.Anywhere.measure(record, phase, phase)
 	for i := range figures.Faults {
 		f := &figures.Faults[i]
 		for _, side := range []*Side{&f.Majority, &f.Minority, &f.Anywhere} {
-			requests.measure(side, f.Span, f.Context)
+			side.measure(record, f.Span, f.Context)
 		}
 		if f.Role == cases.Mixed {
 			continue
 		}
-		for _, class := range serving.Classes {
-			for _, side := range []Side{f.Majority, f.Minority} {
-				f.Anywhere.During[class].include(side.During[class])
-				figures.Phase.Anywhere.During[class].include(side.During[class])
-			}
-		}
 		if !run.Manifest.LeaderOnly {
-			f.Stopped = append(requests.stopped(f.Majority, f.Span), requests.stopped(f.Minority, f.Span)...)
+			f.Stopped = append(f.Majority.stopped(record, f), f.Minority.stopped(record, f)...)
 		}
 		if i > 0 {
-			f.Undecided = requests.unrecovered(run, Span{figures.Faults[i-1].healed, f.From - f.Event.Took})
+			f.Undecided = unrecovered(run, record, Span{From: figures.Faults[i-1].healed, To: f.From - f.Event.Took})
 		}
-		f.Undecided = cmp.Or(f.Undecided, f.crossed(run, data), f.missingFailover(run, requests))
+		f.Undecided = cmp.Or(f.Undecided, f.crossed(run, data), f.missingFailover(run, record))
 	}
 	figures.Phase.Loss = data.attributeLosses(figures.Faults, result)
-	next := loadEnd(run)
+	next := history.Never
 	for i := len(figures.Faults) - 1; i >= 0; i-- {
 		f := &figures.Faults[i]
-		f.Recovery = requests.recovery(run, f, Span{f.To, next})
+		f.Recovery = f.recovery(record, lags, next)
 		next = f.From
 	}
-	figures.Calm = data.staleCurve(Span{0, phase.From})
+	figures.Calm = data.staleCurve(Span{From: 0, To: phase.From})
 	figures.Faulty = data.staleCurve(phase)
 	hasModelReads := slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool { return o.Kind == serving.ModelRead })
 	figures.Unclassified = !hasModelReads && slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool {
@@ -90,11 +81,5 @@ func faultsPhase(run *history.Run) Span {
 	if from == history.Never {
 		from = 0
 	}
-	return Span{from, max(from, min(run.PhaseBegins(history.Recovery), loadEnd(run)))}
-}
-
-// loadEnd returns when the ordinary load ended. The healthy phase and the final reads come later.
-func loadEnd(run *history.Run) time.Duration {
-	_, _, _, end := run.History.Span()
-	return min(end, run.PhaseBegins(history.Healthy), run.PhaseBegins(history.Settling), run.PhaseBegins(history.Final))
+	return Span{From: from, To: max(from, min(run.PhaseBegins(history.Recovery), service.LoadEnd(run)))}
 }

@@ -26,7 +26,7 @@ func (c *StaleCurve) Add(other StaleCurve) {
 // staleCurve returns the curve of the reads during the span.
 func (d *data) staleCurve(span Span) (curve StaleCurve) {
 	reads := d.sampleReads(func(read *account.Read) bool {
-		return showsGaps(read) && span.contains(read.Op.Invoke) && span.contains(read.Op.Complete)
+		return showsGaps(read) && span.Contains(read.Op.Invoke) && span.Contains(read.Op.Complete)
 	})
 	for _, read := range reads {
 		element := func(u *account.Update) int {

@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
@@ -20,18 +21,18 @@ const (
 )
 
 // missingFailover returns a reason if the majority needed a failover and the fault ended before one was seen.
-func (f *Fault) missingFailover(run *history.Run, r *requests) string {
-	family := f.Event.Of()
-	if run.Manifest.NoFailover || !f.Quorum || !family.Cuts && !family.Away || len(r[serving.Updates]) == 0 {
+func (f *Fault) missingFailover(run *history.Run, record *service.Record) string {
+	family, updates := f.Event.Of(), record.Requests(serving.Updates, record.Nodes(), record.Load())
+	if run.Manifest.NoFailover || !f.Quorum || !family.Cuts && !family.Away || updates.Count() == 0 {
 		return ""
 	}
 	writes := f.Majority.During[serving.Updates]
 	switch {
 	case !writes.Measured() && f.Role == cases.Leader:
 		return NoClients
-	case writes.endsDown(0.25):
+	case endsDown(writes, 0.25):
 		return NoFailover
-	case writes.Longest().Length() < Noticeable && f.keptLeader(run):
+	case writes.Longest().Length() < service.Noticeable && f.keptLeader(run):
 		return NoFailover
 	}
 	return ""
@@ -88,18 +89,19 @@ func (f *Fault) showsOtherSide(read *account.Read, d *data) bool {
 }
 
 // unrecovered returns a reason if the cluster, or one of its nodes, was still down at the end of a rest.
-func (r *requests) unrecovered(run *history.Run, rest Span) string {
+func unrecovered(run *history.Run, record *service.Record, rest Span) string {
 	nodes := run.Members(rest.To)
-	warmUp := Span{0, run.PhaseBegins(history.Faults)}
+	warmUp := Span{From: 0, To: run.PhaseBegins(history.Faults)}
 	for _, class := range serving.Classes {
-		if r.service(class, nodes, rest).endsDown(0.5) && r.service(class, nodes, warmUp).Up() > 0 {
+		if endsDown(record.Timeline(class, nodes, rest), 0.5) && record.Timeline(class, nodes, warmUp).Up() > 0 {
 			return Unrecovered
 		}
 	}
+	const enoughRequests = 5
 	anySilent := func(span Span) bool {
 		return slices.ContainsFunc(nodes, func(node string) bool {
-			asked := append(r.of(serving.Reads, []string{node}, span), r.of(serving.Updates, []string{node}, span)...)
-			return len(asked) >= neighbors && !slices.ContainsFunc(asked, func(q request) bool { return q.served })
+			reads, updates := record.Requests(serving.Reads, []string{node}, span), record.Requests(serving.Updates, []string{node}, span)
+			return reads.Count()+updates.Count() >= enoughRequests && !reads.Served() && !updates.Served()
 		})
 	}
 	if !run.Manifest.LeaderOnly && anySilent(rest) && !anySilent(warmUp) { // else silence may be a node's role

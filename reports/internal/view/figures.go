@@ -26,7 +26,7 @@ type figure struct {
 }
 
 var figures = []figure{
-	{"claims", claim},
+	{"claims", Claim},
 	{"verdict", func(e Cleaned) string { return summary.Judgement(e.Result) }},
 	{"stale reads", func(e Cleaned) string {
 		if !CountsStaleReads(e.Result) {
@@ -60,6 +60,18 @@ var figures = []figure{
 	{"anomalies, majority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Majority, e.Result.Majority) }},
 	{"anomalies, minority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Minority, e.Result.Minority) }},
 	{"time to new leader", func(e Cleaned) string { return leaderChanges(e.Result.Statistics) }},
+	{"longest outage", timed(func(e Cleaned) string {
+		if e.Result.Statistics.Outage.What == "" {
+			return Unmeasured
+		}
+		return summary.Outage(e.Result.Statistics)
+	})},
+	{"greatest lag", func(e Cleaned) string {
+		if e.Result.Statistics.Lag == nil {
+			return Unmeasured
+		}
+		return cmp.Or(summary.Lag(e.Result.Statistics), "below 0.1 s")
+	}},
 	{"recovery time", func(e Cleaned) string {
 		switch s := e.Result.Statistics; {
 		case len(s.Faults) == 0:
@@ -213,9 +225,9 @@ func Rows(e Cleaned) [][]string {
 	return append(table, promiseRows(e)...)
 }
 
-// claim is what the system promises: "CP, linearizable". A history alone tells
+// Claim is what the system promises: "CP, linearizable". A history alone tells
 // no side of CAP.
-func claim(e Cleaned) string {
+func Claim(e Cleaned) string {
 	promise := strings.TrimPrefix(strings.Join(promised(e), ", "), "claims ")
 	if promise == "" {
 		promise = cmp.Or(modelPromise(e.Result), "linearizable")

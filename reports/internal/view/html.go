@@ -180,18 +180,19 @@ type Findings struct {
 }
 
 type Comparison struct {
-	Banner    Banner
-	Sentences []Sentence
-	Grids     []Grid
-	Facts     []Fact
-	Times     []Aligned
-	Stale     []Plot
-	Tables    []Table
-	Hint      string
-	Untried   []string
-	Schedules []Schedule
-	More      string
-	Command   string
+	Banner      Banner
+	Sentences   []Sentence
+	Grids       []Grid
+	Facts       []Fact
+	Times       []Aligned
+	Setup       []Fact
+	Lags, Stale []Plot
+	Tables      []Table
+	Hint        string
+	Untried     []string
+	Schedules   []Schedule
+	More        string
+	Command     string
 }
 
 // A Sentence describes one system of a comparison. Its Reason continues the Name.
@@ -228,6 +229,7 @@ type System struct {
 
 	// These are set only on the page of a single run.
 	Counts    [][]string // pairs of name and value
+	Lag       *Plot      // nil if no replica lagged
 	Cause     *cause     // may be nil
 	Evidence  *evidence  // likewise
 	BugReport string     // Markdown
@@ -268,7 +270,7 @@ func NewPage(of Entry) (Page, error) {
 		return Page{}, fmt.Errorf("%s: %w", entry.Name(), err)
 	}
 	s := NewSystem(entry, maxListed)
-	s.Whole = whole
+	s.Whole, s.Lag = whole, newLagPlot(of)
 	if _, err := os.Stat(filepath.Join(of.Run.Dir, history.PorcupineFile)); err == nil && of.Run.Dir != "" {
 		s.Porcupine = "./" + history.PorcupineFile
 	}
@@ -426,6 +428,8 @@ func newEvent(event history.Event) eventRow {
 		row.What = "message storm: " + event.Detail
 	case history.ReadRepair:
 		row.What = "only reading repaired " + event.Detail
+	case history.Listens:
+		row.What += " accepts connections"
 	case history.Stall:
 		row.What = "the harness stalled"
 	case history.Restart, history.AgedData:

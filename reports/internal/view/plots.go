@@ -28,15 +28,29 @@ type Stretch struct {
 
 // A Plot is a line chart.
 type Plot struct {
-	Title          string
-	XTicks, YTicks []PlotPoint
-	Lines          []PlotLine
+	// Shows names the values, and Axis what they are drawn against.
+	Title, Shows, Axis string
+	XTicks, YTicks     []PlotPoint
+	Lines              []PlotLine
 }
 
-// A PlotLine is the curve of one system. Color is a variable of page.css.
+// The area of a plot inside its axes, in the units of the "plot" template.
+const (
+	PlotLeft, PlotWidth    = 48.0, 340.0
+	PlotBottom, PlotHeight = 160.0, 150.0
+)
+
+// LineColor returns the color of a plot's n'th line.
+func LineColor(n int) string {
+	colors := []string{"ok", "failed", "unknown", "p99", "bad-edge", "faint"}
+	return colors[n%len(colors)]
+}
+
+// A PlotLine is a curve. Color is a variable of page.css. A line without a Name continues the one before it, after a gap.
 type PlotLine struct {
 	Name, Color string
 	Dashed      bool
+	Smooth      bool // it has too many points to mark them
 	Points      []PlotPoint
 }
 

@@ -26,14 +26,14 @@ function measure() {
 		settling = setTimeout(() => { seen.rests = true; redraw() }, 100)
 		return
 	}
-	const slices = Math.max(1, Math.floor((width - gutter) / (2 * columns))), each = (view.to - view.from) / (slices * columns)
+	const slices = Math.max(1, Math.floor((width - gutter) / (2 * columns))), each = shownLength() / (slices * columns), start = compress(view.from)
 	const cells = [info, ok, fail].map(() => new Uint32Array(slices * columns * levels)), sides = new Uint32Array(slices * 8)
 	const timed = new Uint32Array(slices * levels) // without polls for events, which wait on purpose
 	for (const lane of run.lanes) {
 		lane.shown.forEach((list, outcome) => {
 			const counts = cells[outcome], [from, to] = inView(list)
 			for (let at = from; at < to; at++) {
-				const i = list[at], column = Math.floor((run.invoke[i] - view.from) / each)
+				const i = list[at], column = Math.floor((compress(run.invoke[i]) - start) / each)
 				counts[column * levels + run.level[i]]++
 				if (outcome === ok && kindOf(i) !== "watch-events") timed[Math.floor(column / columns) * levels + run.level[i]]++
 				sides[Math.floor(column / columns) * 8 + (run.sort[i] & 3) * 2 + isAnswered(i)]++
@@ -45,13 +45,17 @@ function measure() {
 	drawPoints()
 }
 
+// sliceStart returns the time at which a slice begins. Those in a compressed wait are longer than the others.
+const sliceStart = slice => expand(compress(seen.from) + slice * seen.each)
+const perSecond = (outcome, slice) => seen.counts[outcome][slice] / (sliceStart(slice + 1) - sliceStart(slice)) * 1e9
+
 // summarize gives each track its lines: of each slice a value, or undefined where nothing tells it.
 function summarize(sides) {
 	const all = Array.from({length: seen.slices}, (_, i) => i)
 	const within = (outcome, slice) => seen.cells[outcome].subarray(slice * columns * levels, (slice + 1) * columns * levels)
 	seen.counts = [info, ok, fail].map(outcome => all.map(slice => within(outcome, slice).reduce((sum, n) => sum + n, 0)))
-	seen.most = Math.max(1, ...seen.counts.flat()) / seen.each * 1e9
-	const rate = outcome => seen.counts[outcome].map(n => n / seen.each * 1e9 / seen.most)
+	seen.most = Math.max(1e9 / seen.each, ...[info, ok, fail].flatMap(outcome => all.map(slice => perSecond(outcome, slice))))
+	const rate = outcome => all.map(slice => perSecond(outcome, slice) / seen.most)
 	const quantile = share => all.map(slice => {
 		const counts = seen.timed.subarray(slice * levels, (slice + 1) * levels)
 		let left = counts.reduce((sum, n) => sum + n, 0) * share, level = 0
@@ -110,10 +114,10 @@ function drawSteps(values, place) {
 	pen.beginPath()
 	values.forEach((value, i) => {
 		if (value === undefined) return
-		const from = x(seen.from + i * seen.each)
+		const from = x(sliceStart(i))
 		if (values[i - 1] === undefined) pen.moveTo(from, place(value))
 		else pen.lineTo(from, place(value))
-		pen.lineTo(x(seen.from + (i + 1) * seen.each), place(value))
+		pen.lineTo(x(sliceStart(i + 1)), place(value))
 	})
 	pen.stroke()
 }
@@ -146,12 +150,12 @@ function nameTrack({name, y, height, lines, marks}, track) {
 
 // figures tells how the system served at a place among the tracks; undefined if it is elsewhere.
 function figures({offsetX, offsetY}) {
-	const slice = Math.floor((timeAt(offsetX) - seen.from) / seen.each), [[p50, p99], , answered] = seen.values
+	const slice = Math.floor((compress(timeAt(offsetX)) - compress(seen.from)) / seen.each), [[p50, p99], , answered] = seen.values
 	if (offsetX < gutter || !(slice in p50) || !tracks.some(({y, height}) => offsetY >= y && offsetY < y + height)) return
-	const rate = outcome => Math.round(seen.counts[outcome][slice] / seen.each * 1e9).toLocaleString("en")
+	const rate = outcome => Math.round(perSecond(outcome, slice)).toLocaleString("en")
 	const took = level => level === undefined ? "–" : Number((fastest / 1e6 * 10 ** (level * levels / decade)).toPrecision(2)) + " ms"
 	const [all, more, less] = answered.map(shares => shares[slice] === undefined ? "–" : Math.floor(shares[slice] * 100) + " %")
-	return `${seconds(seen.from + slice * seen.each)} – ${seconds(seen.from + (slice + 1) * seen.each)}: ${rate(ok)} ok, ${rate(fail)} fail and ${rate(info)} info per second; ` +
+	return `${seconds(sliceStart(slice))} – ${seconds(sliceStart(slice + 1))}: ${rate(ok)} ok, ${rate(fail)} fail and ${rate(info)} info per second; ` +
 		`latency p50 ${took(p50[slice])}, p99 ${took(p99[slice])}; availability ${all} (majority side ${more}, minority side ${less})`
 }
 

@@ -63,6 +63,7 @@ type packedRun struct {
 	Families []string           `json:"families"` // of faults, each with a lane of its own
 	Faults   []Fault            `json:"faults"`
 	Phases   []Phase            `json:"phases"`
+	Waits    []wait             `json:"waits"`
 	States   []state            `json:"states"`
 	Leaders  []leader           `json:"leaders"`
 	Stale    []counts.StaleRead `json:"stale"`
@@ -103,6 +104,7 @@ func newWholeRun(run *history.Run, e Cleaned) (*wholeRun, error) {
 	if shown := len(packing.operations); shown < total {
 		whole.Note = fmt.Sprintf("The timeline shows only the first %s of %s, up to %s.", Count(shown), Counted(total, "operation"), Duration(until))
 	}
+	packing.packed.Waits = waits(run, packing.packed.End)
 	columns, text := packing.columns()
 	slices.Sort(notable)
 	lines, elected := logged(run, notable)

@@ -146,8 +146,22 @@ function choose() {
 
 // --- Drawing
 
-const x = time => gutter + (time - view.from) / (view.to - view.from) * (width - gutter)
-const timeAt = x => view.from + (x - gutter) / (width - gutter) * (view.to - view.from)
+// compress returns where a time is on an axis on which the long waits are shorter, and expand is its inverse.
+function compress(time) {
+	let place = time
+	for (const {from, to, drawn} of run.waits) place -= Math.min(1, Math.max(0, (time - from) / (to - from))) * (to - from - drawn)
+	return place
+}
+
+function expand(place) {
+	let time = place
+	for (const {from, to, drawn} of run.waits) time += Math.min(1, Math.max(0, (place - compress(from)) / drawn)) * (to - from - drawn)
+	return time
+}
+
+const shownLength = () => compress(view.to) - compress(view.from)
+const x = time => gutter + (compress(time) - compress(view.from)) / shownLength() * (width - gutter)
+const timeAt = x => expand(compress(view.from) + (x - gutter) / (width - gutter) * shownLength())
 const paint = name => paints[name] ??= getComputedStyle(section).getPropertyValue("--" + name)
 
 // widthNow is never less than the names need, also of a page that is not shown.
@@ -244,12 +258,19 @@ function processes({all}) {
 }
 
 function drawTime() {
-	const least = (view.to - view.from) / (width - gutter) * 100, power = 10 ** Math.floor(Math.log10(least))
+	const outside = run.waits.reduce((length, {from, to}) => length - Math.max(0, Math.min(to, view.to) - Math.max(from, view.from)), view.to - view.from)
+	const least = (outside > shownLength() / 2 ? shownLength() : view.to - view.from) / (width - gutter) * 100, power = 10 ** Math.floor(Math.log10(least))
 	const step = power * [1, 2, 5, 10].find(times => times * power >= least), digits = Math.max(0, -Math.floor(Math.log10(step / 1e9) + 1e-9))
-	for (let time = Math.ceil(view.from / step) * step; time <= view.to; time += step) {
+	for (let time = Math.ceil(view.from / step) * step; time <= view.to; time = Math.max(time + step, Math.ceil(timeAt(x(time) + 80) / step) * step)) {
 		rule(time, 16, "rule")
 		const label = (time / 1e9).toFixed(digits) + " s"
 		if (x(time) + 3 + pen.measureText(label).width < width) write(label, x(time) + 3, 8, "faint")
+	}
+	for (const {from, to} of run.waits) {
+		const label = `${Math.round((to - from) / 1e9)} s wait`
+		pen.fillStyle = paint("rule")
+		pen.fillRect(x(from), 34, x(to) - x(from), 14)
+		if (pen.measureText(label).width < x(to) - x(from)) write(label, (x(from) + x(to)) / 2, 42, "ink", "center")
 	}
 	run.phases.forEach((phase, i) => {
 		const from = Math.max(x(phase.from), gutter), to = i + 1 < run.phases.length ? x(run.phases[i + 1].from) : width
@@ -353,15 +374,22 @@ function outline(i, colour) {
 
 // --- What the reader does
 
-function show(from, to) {
-	const span = Math.min(run.end, Math.max(leastSpan, to - from))
-	view.from = Math.min(Math.max(0, from), run.end - span)
-	view.to = view.from + span
+// showCompressed shows a part of the compressed axis.
+function showCompressed(from, to) {
+	const end = compress(run.end), span = Math.min(end, Math.max(leastSpan, to - from)), start = Math.min(Math.max(0, from), end - span)
+	view.from = expand(start)
+	view.to = expand(start + span)
 	redraw()
 }
 
-function zoom(factor, at = (view.from + view.to) / 2) { show(at - (at - view.from) * factor, at + (view.to - at) * factor) }
-function move(share) { show(view.from + share * (view.to - view.from), view.to + share * (view.to - view.from)) }
+function show(from, to) { showCompressed(compress(from), compress(to)) }
+
+function zoom(factor, time = timeAt((gutter + width) / 2)) {
+	const at = compress(time)
+	showCompressed(at - (at - compress(view.from)) * factor, at + (compress(view.to) - at) * factor)
+}
+
+function move(share) { showCompressed(compress(view.from) + share * shownLength(), compress(view.to) + share * shownLength()) }
 
 function tell(i) {
 	told = i
@@ -410,7 +438,7 @@ function step(by) {
 
 // under returns the operation at a place, or the nearest one within some pixels.
 function under({offsetX, offsetY}) {
-	const row = rows.lanes.find(({y, height}) => offsetY >= y && offsetY < y + height), slack = timeAt(4) - timeAt(0)
+	const row = rows.lanes.find(({y, height}) => offsetY >= y && offsetY < y + height), slack = timeAt(offsetX + 4) - timeAt(offsetX)
 	if (!row) return
 	const time = timeAt(offsetX), distance = i => Math.max(0, run.invoke[i] - time, time - run.complete[i])
 	return row.lane.shown.flatMap(list => {
@@ -429,8 +457,8 @@ function listen() {
 	canvas.addEventListener("click", event => turnTo(timeAt(event.offsetX)))
 	canvas.addEventListener("pointermove", event => {
 		if (held) {
-			const by = timeAt(held.at) - timeAt(event.offsetX)
-			return show(held.from + by, held.to + by)
+			const by = (held.at - event.offsetX) / (width - gutter) * shownLength()
+			return showCompressed(compress(held.from) + by, compress(held.to) + by)
 		}
 		const i = under(event)
 		if (i === undefined) pointed.textContent = figures(event) ?? pointed.textContent

@@ -1,4 +1,4 @@
-package measure
+package service
 
 import (
 	"testing"
@@ -16,7 +16,7 @@ func TestAModelsReadsDoNotHideItsFailingWrites(t *testing.T) {
 			history.Operation{Node: "n1", Kind: "op", Invoke: at, Complete: at + 1, Outcome: history.Fail, Error: "no quorum"})
 	}
 	for class, want := range map[serving.Class]time.Duration{serving.Reads: time.Second, serving.Updates: 0} {
-		if got := newRequests(&run).service(class, []string{"n1"}, Span{0, time.Second}); !got.Measured() || got.Up() != want {
+		if got := Of(&run).Timeline(class, []string{"n1"}, Span{From: 0, To: time.Second}); !got.Measured() || got.Up() != want {
 			t.Errorf("%s: got %+v, want service for %v", class, got, want)
 		}
 	}
@@ -36,7 +36,7 @@ func TestASideServesWhileAnExistingSessionDoes(t *testing.T) {
 		read(0, at, at < expires)
 		read(1, at+step/2, false)
 	}
-	if up := newRequests(&run).service(serving.Reads, []string{"n1"}, Span{0, 5 * time.Second}).Up(); (up - expires).Abs() > step {
+	if up := Of(&run).Timeline(serving.Reads, []string{"n1"}, Span{From: 0, To: 5 * time.Second}).Up(); (up - expires).Abs() > step {
 		t.Errorf("served reads for %v, want %v", up, expires)
 	}
 }

@@ -1,0 +1,102 @@
+package weaker
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/calm"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+)
+
+// Available checks that no outage outlasts the bound while the needed nodes are up and connected.
+func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
+	switch {
+	case j.Run.History.Untimed || j.Run.History.SessionsOnly:
+		return Finding{Undecided: untimed}
+	case j.Model == "lock" || j.Model == "mutex":
+		return Finding{Inapplicable: "a lock that is not granted may be held"}
+	}
+	b := outageBound{run: j.Run, record: service.Of(j.Run), bound: g}
+	claim := j.Policy.Available()
+	if claim == history.OnEveryNode {
+		for _, node := range b.record.Nodes() {
+			b.check([]string{node}, calm.OfNode(j.Run, node))
+		}
+	} else {
+		b.check(b.record.Nodes(), calm.Needed(j.Run, claim))
+	}
+	b.Unexercised = "the needed nodes were never up and connected for longer than the bound, with requests being sent"
+	b.Detail = "the smallest bound that the run kept is " + sentence.Seconds(b.longest.Length())
+	if b.Violation != nil {
+		b.Violation.Sentence += " The smallest bound that the run kept is " + sentence.Seconds(b.longest.Length()) + "."
+	}
+	if claim != "" && !b.underFault && b.Holds() && len(j.Run.Nodes()) > 2 {
+		b.Caveat = counts.Caveat{Text: "no absence of a node outlasted the bound", Feature: g.Text}
+	}
+	return b.Finding
+}
+
+// An outageBound collects the finding for "unavailable for at most".
+type outageBound struct {
+	Finding
+	run        *history.Run
+	record     *service.Record
+	bound      guarantee.Guarantee
+	longest    service.Outage
+	underFault bool // whether a fault has tested the bound
+}
+
+// check adds the outages of a group of nodes, which serves while any of them does.
+func (b *outageBound) check(nodes []string, windows []calm.Window) {
+	load := b.record.Load()
+	for _, w := range windows {
+		span := w.Within(load)
+		// At the end of a trial, the harness would have waited for an outage to outlast the bound.
+		awaited := w.To > load.To && b.run.IsTrial() && !b.run.Manifest.Replayed && b.outlastedByRecovery()
+		if awaited { // The cluster has served again, although TCP was allowed more time.
+			span.From = min(span.From, max(b.run.Healed(), load.To-b.record.Interval()))
+		}
+		if span.Length() > b.bound.Time || awaited {
+			for _, class := range serving.Classes {
+				b.Evidence += b.record.Requests(class, nodes, span).Count()
+			}
+			b.underFault = b.underFault || w.Faulty && span.Length() > b.bound.Time
+		}
+		for _, outage := range b.record.Outages(nodes, w.Span) {
+			if outage.Overload {
+				continue
+			}
+			if outage.Length() > b.longest.Length() {
+				b.longest = outage
+			}
+			if outage.Certain > b.bound.Time {
+				b.refute(b.violation(nodes, outage))
+			}
+		}
+	}
+}
+
+func (b *outageBound) outlastedByRecovery() bool {
+	m := b.run.Manifest
+	if m.Timeouts.Recovery > 0 {
+		return m.Timeouts.Recovery > b.bound.Time
+	}
+	return max(m.Derived.RecoveryTimeout, time.Minute) > b.bound.Time
+}
+
+func (b *outageBound) violation(nodes []string, outage service.Outage) *anomaly.Violation {
+	what := outage.String()
+	if len(nodes) == 1 && outage.Key == "" {
+		what = fmt.Sprintf("%s served no %s", nodes[0], outage.Class)
+	}
+	faults := sentence.Faults(b.run, sentence.Span(outage.Span))
+	return &anomaly.Violation{Anomaly: brokenName(b.bound), Key: outage.Key, Time: outage.To, Circumstances: faults, Sentence: fmt.Sprintf(
+		"%s for %s from %s, although the needed nodes were up and connected%s.", what, sentence.Seconds(outage.Length()), sentence.Seconds(outage.From), faults)}
+}

@@ -1,0 +1,62 @@
+package statistics
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	served "github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+)
+
+// An Outage is a time in which some requests were not served.
+type Outage struct {
+	From   time.Duration `json:"from_ns"`
+	Length time.Duration `json:"length_ns"`
+	// What is a clause such as "no node served updates". It is empty if outages were not measured.
+	What string `json:"what"`
+}
+
+// measureOutages sets the figures that need the times of faults. A bare history has none.
+func (s *Statistics) measureOutages(run *history.Run) {
+	s.Recovery = -1
+	if len(run.Events) == 0 || run.History.Untimed {
+		return
+	}
+	record, lags := served.Of(run), served.LagsOf(run)
+	s.Outage.What = "no outage was seen"
+	for _, outage := range record.Outages(record.Nodes(), record.Load()) {
+		if !outage.Overload {
+			s.Outage = Outage{outage.From, outage.Length(), outage.String()}
+			break
+		}
+	}
+	s.Unmeasured = record.Unmeasured(record.Load())
+	// The final restart may make the replicas apply their logs again.
+	whole := served.Span{To: history.Never}
+	for _, e := range run.Events {
+		if e.Type == history.Restart && e.Took > 0 {
+			whole.To = e.Time - e.Took
+		}
+	}
+	for _, replica := range lags {
+		if s.Lag == nil {
+			s.Lag = map[string]time.Duration{}
+		}
+		s.Lag[replica.Node] = replica.Longest(whole).Lag
+	}
+	if healed := run.Healed(); healed != history.Never && !hasSilentNode(run, record, healed) {
+		if recovered := record.Recovered(served.Span{To: healed}, served.Span{From: healed, To: whole.To}, lags); recovered != history.Never {
+			s.Recovery = recovered - healed
+		}
+	}
+}
+
+// hasSilentNode reports whether a member was asked after the healing and answered nothing, even if it never has.
+func hasSilentNode(run *history.Run, record *served.Record, healed time.Duration) bool {
+	return !run.Manifest.LeaderOnly && slices.ContainsFunc(run.Members(history.Never), func(node string) bool {
+		rest := served.Span{From: healed, To: history.Never}
+		reads, updates := record.Requests(serving.Reads, []string{node}, rest), record.Requests(serving.Updates, []string{node}, rest)
+		return reads.Count()+updates.Count() > 0 && !reads.Served() && !updates.Served()
+	})
+}

@@ -1,0 +1,200 @@
+package calm
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/backoff"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+)
+
+// defaultStart is how long a restarted node may take to listen, unless the trial sets that.
+const defaultStart = 3 * time.Minute
+
+// A Window is a time in which the nodes that a system needs were up and connected. They had opened their ports, and TCP
+// had had time to resume their connections.
+type Window struct {
+	service.Span
+	// Faulty means that some other node was not, at some time in the window.
+	Faulty bool
+}
+
+// An absence is a time in which some nodes were not up and connected.
+type absence struct {
+	service.Span
+	nodes []string
+}
+
+// FaultFree returns the windows in which no fault of any kind was in effect.
+func FaultFree(run *history.Run) []Window {
+	everyone := func(incident.Incident) []string { return run.Nodes() }
+	return windows(absences(run, everyone), func(absent []string) bool { return len(absent) == 0 })
+}
+
+// Needed returns the windows in which a claim of availability applies. Without one, all nodes are needed. A wrong clock
+// leaves its node up and connected. For history.OnEveryNode, use [OfNode].
+func Needed(run *history.Run, claim history.Availability) []Window {
+	hit := func(f incident.Incident) []string {
+		switch family := f.Of(); {
+		case family.On == history.OnClocks:
+			return nil
+		case family.Cuts:
+			return cutOff(run.Members(f.Begin), f.Directed(), claim == history.WithPartialPartitions)
+		case f.Type == history.Crash, family.Away && f.Processes == "":
+			return f.Nodes
+		}
+		return run.Nodes() // A slow or failing node is neither healthy nor gone.
+	}
+	members := len(run.Members(0))
+	needsAll := claim == "" || len(run.Manifest.Roles) > 0 // A majority of the nodes may then be no quorum.
+	return windows(absences(run, hit), func(absent []string) bool { return len(absent) == 0 || !needsAll && 2*len(absent) < members })
+}
+
+// OfNode returns the windows in which a node was up and its clients could reach it.
+func OfNode(run *history.Run, node string) []Window {
+	ofClients := func(l history.Link) bool { return l.OfClients() && (l.From == node || l.To == node) }
+	hit := func(f incident.Incident) []string {
+		on := f.Of().On
+		if slices.ContainsFunc(f.Directed(), ofClients) || on != history.OnClocks && on != history.OnLinks && slices.Contains(f.Nodes, node) {
+			return []string{node}
+		}
+		if on == history.OnClocks {
+			return nil
+		}
+		return []string{""} // some other node
+	}
+	return windows(absences(run, hit), func(absent []string) bool { return !slices.Contains(absent, node) })
+}
+
+// cutOff returns nodes without which the others are fully connected. Unless partial is set, those must be cut off from
+// the others completely. If there are no such nodes, it returns all.
+func cutOff(members []string, links []history.Link, partial bool) (absent []string) {
+	if slices.ContainsFunc(links, history.Link.OfClients) {
+		return members
+	}
+	for left := links; len(left) > 0; {
+		touches := func(node string) func(history.Link) bool {
+			return func(l history.Link) bool { return l.From == node || l.To == node }
+		}
+		ends := xslices.FlatMap(left, func(l history.Link) []string { return []string{l.From, l.To} })
+		worst := slices.MaxFunc(ends, func(a, b string) int { return xslices.Count(left, touches(a)) - xslices.Count(left, touches(b)) })
+		absent, left = append(absent, worst), slices.DeleteFunc(slices.Clone(left), touches(worst))
+	}
+	for _, from := range absent {
+		for _, to := range members {
+			link := history.Link{From: from, To: to}
+			complete := slices.Contains(links, link) && slices.Contains(links, link.Opposite())
+			if !partial && !complete && !slices.Contains(absent, to) {
+				return members
+			}
+		}
+	}
+	return absent
+}
+
+// absences returns those of a run, given the nodes that each fault or crash takes away.
+func absences(run *history.Run, hit func(incident.Incident) []string) (all []absence) {
+	resumed, listens := resumptions(run), listening(run)
+	for _, f := range incident.Until(run.Events, history.Never) {
+		a, effect := absence{service.Span{From: f.Begin, To: max(f.End, resumed[f.Fault])}, hit(f)}, effects.Of(f.Of())
+		if effect.Damages { // The node may refuse to run from then on.
+			a.To = history.Never
+		} else if effect.Restarts && f.Over() {
+			for _, node := range f.Nodes {
+				a.To = max(a.To, listens(node, f.End))
+			}
+		}
+		all = append(all, a)
+	}
+	for _, e := range run.Events {
+		switch e.Type {
+		case history.Stall, history.Members:
+			all = append(all, absence{service.Span{From: e.Time - e.Took, To: e.Time}, run.Nodes()})
+		case history.Unrecognized, history.Stop:
+			all = append(all, absence{service.Span{From: e.Time, To: history.Never}, run.Nodes()})
+		}
+	}
+	return all
+}
+
+// resumptions returns when TCP had resumed after each fault that made packets vanish, by the fault's number.
+func resumptions(run *history.Run) map[int]time.Duration {
+	resumed := map[int]time.Duration{}
+	if !backoff.Applies(run.Manifest.World) {
+		return resumed
+	}
+	tracker := backoff.NewTracker(run.Nodes())
+	for _, e := range run.Events {
+		before := tracker.Resumed()
+		tracker.Note(e, e.Time)
+		if tracker.Resumed() > before {
+			resumed[e.Fault] = tracker.Resumed()
+		}
+	}
+	return resumed
+}
+
+// listening returns a function that says by when a node had opened its port after a restart.
+func listening(run *history.Run) func(node string, restarted time.Duration) time.Duration {
+	signs := map[string][]time.Duration{}
+	for _, e := range run.Events {
+		if e.Type == history.Listens && len(e.Nodes) > 0 {
+			signs[e.Nodes[0]] = append(signs[e.Nodes[0]], e.Time)
+		}
+	}
+	for o := range run.History.Each() {
+		if o.Answered() {
+			signs[o.Node] = append(signs[o.Node], o.Invoke)
+		}
+	}
+	for _, times := range signs {
+		slices.Sort(times)
+	}
+	start := run.Manifest.Timeouts.Start
+	if start == 0 {
+		start = defaultStart
+	}
+	return func(node string, restarted time.Duration) time.Duration {
+		if i, _ := slices.BinarySearch(signs[node], restarted); i < len(signs[node]) {
+			return min(signs[node][i], restarted+start)
+		}
+		return restarted + start
+	}
+}
+
+// windows returns the longest times in which the system can do without all the nodes that were absent at some point.
+// They are in the order of their beginnings, and may overlap.
+func windows(all []absence, dispensable func(absent []string) bool) (found []Window) {
+	times := []time.Duration{0, history.Never}
+	for _, a := range all {
+		times = append(times, max(a.From, 0), a.To)
+	}
+	slices.Sort(times)
+	times = slices.Compact(times)
+	absent := make([][]string, len(times)) // from each time until the next
+	for _, a := range all {
+		for i, _ := slices.BinarySearch(times, a.From); times[i] < a.To; i++ {
+			absent[i] = xslices.Distinct(slices.Concat(absent[i], a.nodes))
+		}
+	}
+	reached := 0
+	for first := range len(times) - 1 {
+		var ever []string
+		end := first
+		for ; end < len(times)-1; end++ {
+			more := xslices.Distinct(slices.Concat(ever, absent[end]))
+			if !dispensable(more) {
+				break
+			}
+			ever = more
+		}
+		if end > max(first, reached) {
+			found, reached = append(found, Window{service.Span{From: times[first], To: times[end]}, len(ever) > 0}), end
+		}
+	}
+	return found
+}

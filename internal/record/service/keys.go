@@ -1,0 +1,223 @@
+package service
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+)
+
+// minFailures is the number of requests that show that a key is not served. Fewer may fail on old connections.
+const minFailures = 3
+
+// A KeyOutage is a time in which the reads or the updates of one key kept failing, as when its shard is down.
+type KeyOutage struct {
+	Span
+	Key      string
+	Class    serving.Class
+	Failures int
+	// Ended reports whether the key was served again.
+	Ended bool
+
+	lastFailure time.Duration
+}
+
+func (k KeyOutage) compare(other KeyOutage) int {
+	return cmp.Or(cmp.Compare(k.From, other.From), cmp.Compare(k.Key, other.Key), cmp.Compare(k.Class, other.Class))
+}
+
+// An answerLog says when each node last served a class before some time.
+type answerLog interface {
+	lastAnswers(class serving.Class, until time.Duration) iter.Seq2[string, time.Duration]
+}
+
+// latestAnswers is the answerLog of a running trial, which is asked only about the present.
+type latestAnswers [len(serving.Classes)]map[string]time.Duration
+
+func (l *latestAnswers) lastAnswers(class serving.Class, _ time.Duration) iter.Seq2[string, time.Duration] {
+	return maps.All(l[class])
+}
+
+// Keys follows the keys that fail at nodes which serve other keys. The harness uses it during a trial, to choose what to
+// try again and how long to wait, and a Record uses it afterwards. It is not safe for concurrent use.
+type Keys struct {
+	kinds   history.Kinds
+	log     answerLog
+	latest  latestAnswers
+	failing [len(serving.Classes)]map[string]*failingKey
+}
+
+type failingKey struct {
+	KeyOutage
+	failed map[string]time.Duration // when it last did at each node, while that served other keys
+}
+
+// NewKeys returns a tracker for a running trial, whose workload has the given kinds of operations of its own.
+func NewKeys(kinds history.Kinds) *Keys {
+	k := newKeys(kinds, nil)
+	k.log = &k.latest
+	return k
+}
+
+func newKeys(kinds history.Kinds, log answerLog) *Keys {
+	k := &Keys{kinds: kinds, log: log}
+	for _, class := range serving.Classes {
+		k.latest[class], k.failing[class] = map[string]time.Duration{}, map[string]*failingKey{}
+	}
+	return k
+}
+
+// Observe adds a completed operation that ClassOf counts.
+func (k *Keys) Observe(o *history.Operation, class serving.Class, interval time.Duration) {
+	if o.Answered() {
+		k.latest[class][o.Node] = max(k.latest[class][o.Node], o.Complete)
+	}
+	k.observe(o, class, interval)
+}
+
+// observe returns the outage that the operation has ended, if any.
+func (k *Keys) observe(o *history.Operation, class serving.Class, interval time.Duration) (ended KeyOutage, ok bool) {
+	answered := o.Answered() || corrupt.Marked(o)
+	if answered && len(k.failing[class]) == 0 {
+		return ended, false
+	}
+	key := keyOf(o)
+	mayFailByDesign := o.Kind == history.Acquire || k.kinds.Of(o.Kind).Compares
+	if key == "" || !answered && mayFailByDesign {
+		return ended, false
+	}
+
+	f := k.failing[class][key]
+	if f != nil && (answered || f.forgotten(o.Invoke, interval)) {
+		ended, ok = f.KeyOutage, k.failsEverywhere(f, interval)
+		if !f.forgotten(o.Invoke, interval) {
+			ended.To, ended.Ended = (min(f.To, o.Invoke)+o.Complete)/2, true
+		}
+		delete(k.failing[class], key)
+		f = nil
+	}
+	if answered {
+		return ended, ok
+	}
+	alone := k.failedAlone(o, class, interval)
+	if f == nil && !alone {
+		return ended, ok
+	}
+	if f == nil {
+		f = &failingKey{KeyOutage{Span: Span{o.Invoke, o.Invoke}, Key: key, Class: class}, map[string]time.Duration{}}
+		k.failing[class][key] = f
+	}
+	f.To, f.lastFailure = max(f.To, o.Complete), max(f.lastFailure, o.Invoke)
+	if alone {
+		f.failed[o.Node] = max(f.failed[o.Node], o.Complete)
+		f.Failures++
+	}
+	return ended, ok
+}
+
+// failedAlone reports whether the node of a failed operation served others around it. A running trial knows only those before.
+func (k *Keys) failedAlone(o *history.Operation, class serving.Class, interval time.Duration) bool {
+	_, running := k.log.(*latestAnswers)
+	return k.serves(o.Node, class, o.Invoke, interval) && (running || k.serves(o.Node, class, o.Invoke+silence(interval, 0), interval))
+}
+
+// keyOf returns the one key that an operation is about, or "".
+func keyOf(o *history.Operation) string {
+	switch o.Kind {
+	case kv.Get, kv.Put, kv.Delete:
+		if request, err := kvop.ParseRequest(o); err == nil && !request.Prefix {
+			return o.Key + request.Key
+		}
+		return ""
+	case kv.Range, kv.Transact, kv.Compact, kv.Watch:
+		return ""
+	}
+	return o.Key
+}
+
+// forgotten reports whether the key has gone untried for so long that it may have been served meanwhile.
+func (f *failingKey) forgotten(now, interval time.Duration) bool {
+	return now-f.To > silence(interval, f.Length())
+}
+
+// serves reports whether the node has served some request of the class just before the given time.
+func (k *Keys) serves(node string, class serving.Class, now, interval time.Duration) bool {
+	for other, last := range k.log.lastAnswers(class, now) {
+		if other == node {
+			return now-last <= silence(interval, 0)
+		}
+	}
+	return false
+}
+
+// failsEverywhere reports whether some nodes have served other keys lately, and the key has failed at each of those.
+// A node that refuses the keys of other nodes' shards therefore causes no outage.
+func (k *Keys) failsEverywhere(f *failingKey, interval time.Duration) bool {
+	lately, others := f.To-silence(interval, f.Length()), false
+	for node, answered := range k.log.lastAnswers(f.Class, f.To) {
+		if failed, ever := f.failed[node]; answered >= lately && (!ever || failed < lately) {
+			return false
+		}
+		others = others || answered >= lately
+	}
+	return others && f.Failures >= minFailures
+}
+
+// sorted returns the failing keys of a class, the one that began first at the front.
+func (k *Keys) sorted(class serving.Class) (all []*failingKey) {
+	for _, f := range k.failing[class] {
+		all = append(all, f)
+	}
+	slices.SortFunc(all, func(a, b *failingKey) int { return a.compare(b.KeyOutage) })
+	return all
+}
+
+// unfinished returns the outages that no answer has ended.
+func (k *Keys) unfinished(interval time.Duration) (outages []KeyOutage) {
+	for _, class := range serving.Classes {
+		for _, f := range k.sorted(class) {
+			if k.failsEverywhere(f, interval) {
+				outages = append(outages, f.KeyOutage)
+			}
+		}
+	}
+	return outages
+}
+
+// forget drops the keys that are no longer tried.
+func (k *Keys) forget(now, interval time.Duration) {
+	for _, class := range serving.Classes {
+		for key, f := range k.failing[class] {
+			if f.forgotten(now, interval) {
+				delete(k.failing[class], key)
+			}
+		}
+	}
+}
+
+// Failing reports whether some key is still being tried, and fails everywhere.
+func (k *Keys) Failing(now, interval time.Duration) bool {
+	k.forget(now, interval)
+	return len(k.unfinished(interval)) > 0
+}
+
+// Due returns the key that has been failing for longest, among those that may be used, if the node should try it again now.
+func (k *Keys) Due(node string, class serving.Class, now, interval time.Duration, usable func(key string) bool) (key string, ok bool) {
+	if len(k.failing[class]) == 0 || !k.serves(node, class, now, interval) {
+		return "", false
+	}
+	k.forget(now, interval)
+	for _, f := range k.sorted(class) {
+		if usable(f.Key) {
+			return f.Key, now-f.failed[node] >= Pause(0, f.Length())
+		}
+	}
+	return "", false
+}

@@ -1,0 +1,225 @@
+package service
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+)
+
+// resolution is the least time between two answers of a node that a Record keeps.
+const resolution = 2 * time.Millisecond
+
+// A Record has what the nodes of one run served until the load ended.
+type Record struct {
+	run      *history.Run
+	end      time.Duration
+	interval time.Duration
+	nodes    []string // that clients went through, sorted
+	series   [len(serving.Classes)]map[string]*series
+	keys     []KeyOutage
+}
+
+// A series has the requests of one class to one node, in the order of invocation.
+type series struct {
+	requests []request
+	periods  []period
+	answers  []time.Duration // when each came, sorted
+}
+
+// A request is an operation that shows whether its node served.
+type request struct {
+	Span
+	reply   serving.Reply
+	process int
+	// connected reports whether the process has had an answer before.
+	connected bool
+}
+
+func (q request) served() bool { return q.reply == serving.Answered }
+
+// Of measures a run. Only the operations of each key have to be in order, as they are in a packed history.
+func Of(run *history.Run) *Record {
+	r := &Record{run: run, end: LoadEnd(run)}
+	supported, asked, connected := map[history.Kind]bool{}, map[string]bool{}, map[int]time.Duration{}
+	for o := range run.History.Each() {
+		asked[o.Node] = true
+		if first, known := connected[o.Process]; o.Answered() && (!known || o.Invoke < first) {
+			connected[o.Process] = o.Invoke
+		}
+		if o.Answered() && !supported[o.Kind] {
+			supported[o.Kind] = true
+		}
+	}
+	r.nodes = slices.Sorted(maps.Keys(asked))
+	r.interval = intervalOf(run, len(r.nodes))
+	counted := func(yield func(*history.Operation, serving.Class) bool) {
+		for o := range run.History.Each() {
+			class, counts := ClassOf(o, run.Manifest.Kinds)
+			lacked := !supported[o.Kind] && run.Manifest.Kinds.Of(o.Kind).Compares
+			if counts && !lacked && o.Invoke < r.end && !yield(o, class) {
+				return
+			}
+		}
+	}
+
+	for _, class := range serving.Classes {
+		r.series[class] = map[string]*series{}
+		for _, node := range r.nodes {
+			r.series[class][node] = &series{}
+		}
+	}
+	for o, class := range counted {
+		s := r.series[class][o.Node]
+		first, answered := connected[o.Process]
+		s.requests = append(s.requests, request{Span{o.Invoke, max(o.Invoke, o.Complete)}, serving.ReplyTo(o, run.Manifest.Timeout), o.Process, answered && first < o.Invoke})
+	}
+	for _, class := range serving.Classes {
+		for _, s := range r.series[class] {
+			s.complete(r.interval, run.Manifest.Timeout)
+		}
+	}
+
+	keys := newKeys(run.Manifest.Kinds, r)
+	for o, class := range counted {
+		if ended, ok := keys.observe(o, class, r.interval); ok {
+			r.keys = append(r.keys, ended)
+		}
+	}
+	r.keys = append(r.keys, keys.unfinished(r.interval)...)
+	slices.SortFunc(r.keys, KeyOutage.compare)
+	return r
+}
+
+// complete orders the requests, leaves out the answers that are too close to matter, and derives the rest.
+func (s *series) complete(interval, timeout time.Duration) {
+	slices.SortFunc(s.requests, func(a, b request) int {
+		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To), cmp.Compare(a.process, b.process), cmp.Compare(a.reply, b.reply))
+	})
+	kept := s.requests[:0]
+	for _, q := range s.requests {
+		if n := len(kept); n > 0 && q.served() && kept[n-1].served() && max(q.From-kept[n-1].From, (q.To-kept[n-1].To).Abs()) < resolution {
+			continue
+		}
+		kept = append(kept, q)
+		if q.served() {
+			s.answers = append(s.answers, q.To)
+		}
+	}
+	slices.Sort(s.answers)
+	s.requests, s.periods = kept, periodsOf(kept, interval, timeout)
+}
+
+// lastAnswers implements answerLog.
+func (r *Record) lastAnswers(class serving.Class, until time.Duration) iter.Seq2[string, time.Duration] {
+	return func(yield func(string, time.Duration) bool) {
+		for node, s := range r.series[class] {
+			if n, _ := slices.BinarySearch(s.answers, until); n > 0 && !yield(node, s.answers[n-1]) {
+				return
+			}
+		}
+	}
+}
+
+// ClassOf returns false if an operation shows neither that its class was served nor that it was not. A replica that
+// cannot write may still find that a precondition does not hold, or that a queue is empty.
+func ClassOf(o *history.Operation, kinds history.Kinds) (serving.Class, bool) {
+	meaning := kinds.OfOperation(o)
+	switch {
+	case kvop.IsLocal(o.Kind), kvop.IsUnsupported(o):
+		return 0, false
+	case meaning.Reads && !meaning.Updates && !meaning.Grants, o.Kind == serving.ModelRead:
+		return serving.Reads, true
+	case !meaning.Updates && !meaning.Reads && meaning != history.Meaning{}:
+		return 0, false
+	case !o.Answered():
+		return serving.Updates, !corrupt.Marked(o)
+	case meaning.Grants:
+		return serving.Updates, meaning.Granted(o)
+	}
+	return serving.Updates, o.Outcome == history.OK && !comparisonFailed(o)
+}
+
+// comparisonFailed reports whether o is a key-value transaction whose condition did not hold.
+func comparisonFailed(o *history.Operation) bool {
+	if o.Kind != kv.Transact {
+		return false
+	}
+	asked, err := kvop.ParseRequest(o)
+	if err != nil {
+		return false
+	}
+	reply, err := kvop.ParseReply(&asked, o.Output)
+	return err == nil && !reply.Succeeded
+}
+
+// Nodes returns the nodes that clients went through. The caller must not change them.
+func (r *Record) Nodes() []string { return r.nodes }
+
+// Load returns the span that the record covers.
+func (r *Record) Load() Span { return Span{0, r.end} }
+
+// Interval returns the time between two observations, which is how exact the figures are.
+func (r *Record) Interval() time.Duration { return r.interval }
+
+// KeyOutages returns the times in which a key failed at every node, although other keys were served.
+func (r *Record) KeyOutages() []KeyOutage { return r.keys }
+
+// invoked returns the requests that began during the span.
+func invoked(all []request, span Span) []request {
+	all = all[sort.Search(len(all), func(i int) bool { return all[i].From >= span.From }):]
+	return all[:sort.Search(len(all), func(i int) bool { return all[i].From >= span.To })]
+}
+
+// Requests summarizes the requests of one class that began during a span.
+type Requests struct {
+	// Replies counts them by their serving.Reply.
+	Replies [serving.TimedOut + 1]int
+	// Open is from the first invocation to the last completion.
+	Open Span
+	// FirstAnswer is when the first was served, or history.Never.
+	FirstAnswer time.Duration
+}
+
+// Count returns the number of requests. Answers that are less than 2 ms apart count as one.
+func (q Requests) Count() (count int) {
+	for _, replies := range q.Replies {
+		count += replies
+	}
+	return count
+}
+
+// Served reports whether any request was.
+func (q Requests) Served() bool { return q.FirstAnswer != history.Never }
+
+// Requests returns what the nodes were asked during the span.
+func (r *Record) Requests(class serving.Class, nodes []string, span Span) Requests {
+	all := Requests{Open: Span{history.Never, 0}, FirstAnswer: history.Never}
+	for _, s := range r.seriesOf(class, nodes) {
+		for _, q := range invoked(s.requests, span) {
+			all.Replies[q.reply]++
+			all.Open = Span{min(all.Open.From, q.From), max(all.Open.To, q.To)}
+			if q.served() {
+				all.FirstAnswer = min(all.FirstAnswer, q.To)
+			}
+		}
+	}
+	return all
+}
+
+func (r *Record) seriesOf(class serving.Class, nodes []string) (all []*series) {
+	for _, node := range nodes {
+		if s := r.series[class][node]; s != nil && len(s.requests) > 0 {
+			all = append(all, s)
+		}
+	}
+	return all
+}

@@ -1,0 +1,103 @@
+package comparison
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/requested"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
+)
+
+// setup returns what a reader must know before the figures: what each system was, and whether the machine kept up.
+func (c Comparison) setup() []view.Fact {
+	ran := xslices.Filter(c.Systems, func(s System) bool { return len(s.Runs) > 0 })
+	sizes := xslices.Distinct(xslices.Map(ran, func(s System) int { return s.Nodes }))
+	var warnings []string
+	if len(sizes) > 1 {
+		warnings = append(warnings, "the clusters differ in size; --nodes gives them the same")
+	}
+	for _, s := range ran {
+		if len(s.stalls) > 0 {
+			warnings = append(warnings, fmt.Sprintf("the machine was overloaded while %s ran (%s of up to %s), so its outages and lag may be too long",
+				s.Name, view.Counted(len(s.stalls), "stall"), brief(slices.Max(s.stalls))))
+		}
+	}
+	return xslices.Filter([]view.Fact{
+		{Label: "systems", Lines: xslices.Map(ran, System.description)},
+		{Label: "warning", Lines: warnings},
+	}, func(f view.Fact) bool { return len(f.Lines) > 0 })
+}
+
+func (s System) description() string {
+	var parts []string
+	if s.Nodes > 0 {
+		parts = append(parts, view.Counted(s.Nodes, "node"))
+	}
+	for _, software := range s.shown.Run.Manifest.Software {
+		parts = append(parts, software.String())
+	}
+	lag := "lag unmeasured"
+	if len(s.lags) > 0 {
+		lag = "lag up to " + brief(s.Lag)
+	}
+	if len(s.lags) > 0 && s.Lag == 0 {
+		lag = "no lag"
+	}
+	return s.Name + ": " + strings.Join(append(xslices.Distinct(parts), lag), ", ") + "; claims " + view.Claim(s.shown)
+}
+
+func (s *System) addStalls(events []history.Event) {
+	for _, e := range events {
+		if e.Type == history.Stall {
+			s.stalls = append(s.stalls, e.Took)
+		}
+	}
+}
+
+// addLags keeps the lags of the run with the greatest.
+func (s *System) addLags(lags service.Lags) {
+	if _, longest := lags.Longest(service.Span{To: history.Never}); s.lags == nil || longest.Lag > s.Lag {
+		s.lags, s.Lag = lags, longest.Lag
+	}
+}
+
+func (c Comparison) lagPlots() []view.Plot {
+	return xslices.FilterMap(c.Systems[:min(len(c.Systems), maxDrawn)], func(s System) (view.Plot, bool) {
+		return view.LagPlot(s.Name, s.lags), s.Lag > 0
+	})
+}
+
+// withoutClockCase returns the runs that count for the verdict. A clock case beside other runs does so only if those were
+// asked for clock faults and it has broken the claim. Otherwise a note says what it found.
+func (s *System) withoutClockCase(runs []view.Cleaned) []view.Cleaned {
+	others := slices.DeleteFunc(slices.Clone(runs), isClockCase)
+	if len(others) == 0 {
+		return runs
+	}
+	named := slices.ContainsFunc(others[0].Run.Manifest.RequestedFaults, func(f requested.Family) bool { return f.Name == history.FamilyClock.Name })
+	for _, entry := range xslices.Filter(runs, isClockCase) {
+		switch names := entry.Unclean.Result.Unexpected(entry.Unclean.Run.Manifest.Claim); {
+		case entry.Result.AsClaimed != checker.NotAsClaimed:
+		case named:
+			others = append(others, entry)
+		default:
+			s.clockNote = fmt.Sprintf("with a wrong clock, %s broke its claim (%s); add clock to the faults to make that count",
+				entry.Name(), view.Clean(view.Foremost(names, ", "), 200))
+		}
+	}
+	return others
+}
+
+// missingClockCase returns a line for the list of what was not tested, unless the system had that case.
+func (s System) missingClockCase(runs []view.Cleaned) []string {
+	hadClocks := slices.ContainsFunc(runs, func(e view.Cleaned) bool { return e.Result.Statistics.Faults[history.FamilyClock.Name] > 0 })
+	if len(s.Cases) == 0 || hadClocks || slices.ContainsFunc(s.Cases, func(c Case) bool { return c.Family == history.FamilyClock.Name }) {
+		return nil
+	}
+	return []string{"a wrong clock"}
+}

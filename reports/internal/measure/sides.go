@@ -1,0 +1,49 @@
+package measure
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+)
+
+func (s *Side) measure(record *service.Record, during, around Span) {
+	for _, class := range serving.Classes {
+		s.During[class] = record.Timeline(class, s.Nodes, during)
+		s.Around[class] = record.Timeline(class, s.Nodes, around)
+	}
+}
+
+// endsDown reports whether the longest outage lasted until the end, and took at least this share of the time.
+func endsDown(t service.Timeline, share float64) bool {
+	outage := t.Longest()
+	return !t.Resumes(outage) && outage.Length() >= service.Noticeable && outage.Length().Seconds() >= share*t.Length().Seconds()
+}
+
+// stopped returns the nodes that served a class before the fault, and ceased to although their side did not.
+func (s Side) stopped(record *service.Record, f *Fault) []string {
+	return xslices.Filter(s.Nodes, func(node string) bool {
+		return slices.ContainsFunc(serving.Classes[:], func(class serving.Class) bool {
+			only := []string{node}
+			own := record.Timeline(class, only, f.Span)
+			wasServing := record.Requests(class, only, Span{From: f.Context.From, To: f.From}).Served()
+			return wasServing && endsDown(own, 0.5) && s.During[class].Up()-own.Up() > f.Length()/4
+		})
+	})
+}
+
+// recovery returns how long after the fault's healing the system was whole again, and discarded no more writes. It is
+// negative if the next fault began first.
+func (f *Fault) recovery(record *service.Record, lags service.Lags, next time.Duration) time.Duration {
+	whole := record.Recovered(Span{From: f.Context.From, To: f.From}, Span{From: f.To, To: next}, lags)
+	if whole == history.Never {
+		return -1
+	}
+	for _, discarded := range f.Loss.Spans {
+		whole = max(whole, discarded.To)
+	}
+	return max(whole-f.healed, 0)
+}
