@@ -67,6 +67,7 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 		Workload:    r.Workload.Name(), Kinds: r.kinds, KeyPrefix: r.keyPrefix, LeaderOnly: r.Target.LeaderOnly,
 		TCPBackoff: backoff.Applies(r.World.Name()),
 		Sparing:    r.sparesOperations(),
+		Observers:  r.observerCount(), RoutesUpdates: r.heartbeat() != nil,
 		NodeAt: func(address string) cluster.Node {
 			return nodeAt(address, r.members, r.Target.Ports, r.programs.place.Load())
 		},
@@ -88,7 +89,7 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 		config.KeyPrefix = aging.KeyPrefix
 	}
 	if len(r.Target.Roles) > 0 {
-		config.Servers = r.layout.serving
+		config.Servers, config.Roles = r.layout.serving, r.layout.roles
 	}
 	r.load = load.New(config, sessions)
 	r.pacer.load = r.load

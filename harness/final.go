@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
-	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
@@ -39,6 +38,8 @@ const (
 	// lack an update, only a cache or a batch can still be holding it.
 	virtualSyncTimeout  = 5 * time.Minute
 	virtualCacheTimeout = 90 * time.Second
+	// retryTimeout is how long after the last fault a real replica may stand still. Many reconnect once a minute.
+	retryTimeout = 70 * time.Second
 )
 
 func (t *Trial) settleTimeout() time.Duration {
@@ -48,15 +49,33 @@ func (t *Trial) settleTimeout() time.Duration {
 // settleLimit is the settle timeout for a system that lacks updates, and whose nodes may disagree. Idle
 // nodes cost some real time even in simulation, so it is long only if a late update would break the claim.
 func (t *Trial) settleLimit(disagree bool) time.Duration {
-	claim := t.policy()
-	mayBeLate := slices.ContainsFunc([]anomaly.Name{anomaly.StaleRead, anomaly.OutOfOrder, anomaly.WrongCount}, claim.Allows)
-	switch mustArrive := mayBeLate && !t.allowsLoss(); {
-	case t.isVirtual() && disagree && (claim.Needs(guarantee.Agreement) || mustArrive):
+	switch {
+	case t.isVirtual() && disagree && t.needsAgreement():
 		return cmp.Or(t.Timeouts.Settle, virtualSyncTimeout)
-	case t.isVirtual() && mustArrive:
+	case t.isVirtual() && t.needsLateUpdates():
 		return cmp.Or(t.Timeouts.Settle, virtualCacheTimeout)
 	}
 	return t.settleTimeout()
+}
+
+// needsLateUpdates reports whether the claim allows updates to be late, but not to be lost.
+func (t *Trial) needsLateUpdates() bool {
+	return slices.ContainsFunc([]anomaly.Name{anomaly.StaleRead, anomaly.OutOfOrder, anomaly.WrongCount}, t.policy().Allows) && !t.allowsLoss()
+}
+
+// needsAgreement reports whether the claim allows a replica to lag, but not to stay behind.
+func (t *Trial) needsAgreement() bool {
+	return t.policy().Needs(guarantee.Agreement) || t.needsLateUpdates()
+}
+
+// patience returns how long the reads are repeated after the last progress, given the last round.
+func (f finalReads) patience(last settle.Result, progressed time.Duration) time.Duration {
+	t, healed := f.trial, f.load.Situation.LastHealed()
+	limit := t.settleLimit(last.Disagree)
+	if last.Disagree && healed > 0 && t.Timeouts.Settle == 0 && t.needsAgreement() {
+		return max(limit, (healed + retryTimeout - progressed).Round(time.Second))
+	}
+	return limit
 }
 
 // allowsLoss reports whether the claim allows lost commits. One with an isolation level is taken to be about transactions.
@@ -114,12 +133,14 @@ func (f finalReads) run(ctx context.Context) bool {
 
 // repeat returns when the last round began and what it found amiss, or why it had to stop
 // early. Rounds that only watch for progress stay out of the history, where they would count the same
-// stale reads many times. Those that drain queues cannot.
+// stale reads many times. Those that drain queues cannot. Between rounds, one read of each replica that is behind is
+// repeated and recorded, which measures its lag.
 func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last settle.Result) (final time.Duration, amiss, cut string) {
-	timeout, progressed, amiss := f.trial.settleLimit(last.Disagree), stopped, unsettled(last)
+	progressed, amiss := stopped, unsettled(last)
 	if resumed, _ := f.load.Situation.TCPResumed(); f.trial.Timeouts.Settle == 0 { // an update may wait in an old connection
 		progressed = max(stopped, resumed)
 	}
+	timeout := f.patience(last, progressed)
 	boundsPassed := f.boundsPassed(stopped, last.Disagree) // The first round after that is recorded.
 	reportAt := progressEvery
 	hasFailed := sync.OnceValue(func() bool {
@@ -151,7 +172,7 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 		if now+pause-stopped > reportAt {
 			reportAt = f.reportWait(now-stopped, reportAt, amiss, last, timeout)
 		}
-		if !concurrently.Sleep(ctx, max(pause, time.Millisecond)) {
+		if !f.load.Watch(ctx, last.Behind, max(pause, time.Millisecond)) {
 			break
 		}
 		began := f.load.Recorder.Now()
@@ -165,7 +186,9 @@ func (f finalReads) repeat(ctx context.Context, stopped time.Duration, last sett
 			progressed = max(progressed, f.load.Recorder.Now())
 		}
 		if round.Complete {
-			timeout = f.trial.settleLimit(round.Disagree)
+			// Reads from random quorums may agree in one round and differ in the next, which then gets the longer wait.
+			timeout = f.patience(round, progressed)
+			due = due && began >= progressed+timeout
 		}
 		clean++
 		if unsettled(round) != "" || !round.Complete {

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -341,6 +342,24 @@ func TestOneCleanRoundIsNotEnough(t *testing.T) {
 		return dropsTheLastSecond(node, written)
 	}, func(trial *harness.Trial) { began = time.Now() })
 	if result.Statistics.Settling >= 0 {
+		t.Error(harness.Summary(recorded, result))
+	}
+}
+
+// Reads from random quorums may agree for a while although the replicas differ.
+func TestLateDisagreementGetsTheLongWait(t *testing.T) {
+	var began time.Time
+	recorded, result := runLate(t, workloads.Set{}, func(node cluster.Node, written time.Duration) time.Duration {
+		since := time.Since(began) - lateLoad
+		if shows := since < time.Second/20 || since > 10*time.Second; since > 30*time.Second || node == "n1" && shows {
+			return written
+		}
+		return dropsTheLastSecond(node, written)
+	}, func(trial *harness.Trial) {
+		began, trial.Nemesis = time.Now(), idleRestart{nemesis.None()}
+		trial.Target.Claim = history.Claim{Guarantees: []string{history.Converges}, Expect: []string{"lost commit", "stale read"}}
+	})
+	if result.AsClaimed != checker.AsClaimed || result.Statistics.Settling < 30*time.Second {
 		t.Error(harness.Summary(recorded, result))
 	}
 }

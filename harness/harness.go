@@ -47,7 +47,7 @@ type Trial struct {
 	Fallback cluster.World
 
 	Nodes       int           // default 5, at most MaxNodes
-	Concurrency int           // clients, spread evenly over the nodes that serve; default 4 a node
+	Concurrency int           // clients, spread evenly over the nodes that serve; default 4 a node, and 4 observers for most built-in workloads
 	Rate        float64       // operations per second, of all clients together, of a system that answers at once (see Rate); default 600, or less if the system answers slowly; negative for as fast as they can
 	Quiet       time.Duration // load before the faults; default 2 s
 	Duration    time.Duration // of the faults phase; default 20 s plus the waits of a paced schedule (see Stage.Pace)

@@ -7,22 +7,25 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/observer"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // workers connects a workload's generators to the load.
 type workers struct {
-	trial  *Trial
-	load   *load.Load
-	all    []Worker
-	phased phaseGates
-	unread settle.Unread
-	ended  time.Duration // when the load stopped
-	turns  atomic.Int64  // see Turn.Count
+	trial     *Trial
+	load      *load.Load
+	all       []Worker            // without the observers
+	observers *observer.Observers // nil if there are none
+	phased    phaseGates
+	unread    settle.Unread
+	ended     time.Duration // when the load stopped
+	turns     atomic.Int64  // see Turn.Count
 
 	adaptRate func() // called before each operation is planned
 }
@@ -35,7 +38,8 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 	defer g.Recover("the workload's Generators", &err)
 	t, l := w.trial, w.load
 	deletes, canDelete := t.deletion()
-	for i := range t.Concurrency {
+	w.observers = t.newObservers(l, &w.unread)
+	for i := range t.Concurrency - t.observerCount() {
 		w.all = append(w.all, Worker{
 			Index: i, Of: t.Concurrency, Node: l.Node(i), Rand: rand.New(t.inspection.Source(rand.NewPCG(t.Seed, uint64(i)+1))),
 			Deletes: deletes, CanDelete: canDelete, Claim: &t.Target.Claim, phased: &w.phased,
@@ -44,18 +48,24 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 	}
 	rate := func() float64 {
 		w.adaptRate()
-		return l.Calibration.OfferedRate() / float64(t.Concurrency)
+		return rateBeside(w.observers, l.Calibration.OfferedRate(), l.Recorder.Latest()) / float64(len(w.all))
 	}
 	for i, generator := range Plan(t.Workload.Generators).generators(slices.Clone(w.all)) {
 		generator = w.counted(generator, 1)
 		if t.leavesKeysUnread() {
 			generator = except(w.unread.Skips, generator)
 		}
-		if i < t.readers() {
-			generator = except(func(o history.Operation) bool { return t.kinds().Of(o.Kind).Updates }, generator)
+		if w.observers != nil && w.observers.Plan.CostlyReads && !w.all[i].removes() {
+			generator = withFewerReads(w.all[i].Rand, generator)
 		}
 		generator = markDeferrable(without(t.Target.Lacks, generator))
 		l.Generators = append(l.Generators, forLoad(throttled(l, variableRate(w.all[i].Rand, rate, generator))))
+	}
+	for i := len(w.all); i < t.Concurrency; i++ {
+		l.Generators = append(l.Generators, forLoad(observing(w.observers.Observer(i), func() string { return l.Members.Home(i) })))
+	}
+	if w.observers != nil {
+		l.Observe = w.observers.Completed
 	}
 	return nil
 }
@@ -68,27 +78,24 @@ func (t *Trial) hasCases() bool {
 	return ok && len(schedule.Cases(t.Nodes)) > 0
 }
 
-// readers returns the number of workers that skip their updates. A comparison has one at each node, to see whether reads
-// work while updates hang. Those would block the worker and then end its session, which a system may be unable to replace.
-func (t *Trial) readers() int {
-	const leastPerNode = 3
-	if !t.hasCases() || t.Target.LeaderOnly || t.Concurrency < leastPerNode*len(t.layout.serving) {
-		return 0
-	}
-	if t.Workload.Name() != checker.Register.String() { // In other workloads, operations may depend on earlier updates.
-		return 0
-	}
-	return len(t.layout.serving)
+// removes reports whether the worker may remove elements, which it must have read before.
+func (w Worker) removes() bool {
+	return w.Deletes > 0 || w.CanDelete && policy.Of(*w.Claim).Needs(guarantee.Removes)
 }
 
 // final returns the generator of a worker's final operations.
 func (w *workers) final(index int) load.Generator {
 	worker := w.all[index]
+	worker.Of = len(w.all)
 	worker.Node, worker.LoadEnd, worker.Stride = w.load.Node(index), w.ended, 1
 	for home := w.load.Members.Home; worker.Stride < worker.Of && home((index+worker.Of-worker.Stride)%worker.Of) != home(index); {
 		worker.Stride++
 	}
-	return forLoad(without(w.trial.Target.Lacks, w.counted(w.trial.Workload.Final(worker), 0)))
+	generator := w.counted(w.trial.Workload.Final(worker), 0)
+	if w.observers != nil && index < max(heartbeatReaders, w.observers.Slots) {
+		generator = Then(generator, Each(w.observers.FinalReads(worker.Node)))
+	}
+	return forLoad(without(w.trial.Target.Lacks, generator))
 }
 
 // counted sets the Count of the generator's turns, and adds step to it for each.

@@ -52,6 +52,9 @@ func (r *run) updateManifest() (err error) {
 	if r.Repeat != nil && !m.Virtual { // in a simulation, the seed determines the timing
 		m.Command = r.Repeat(r.pacer.timing())
 	}
+	if timeout := r.derivedRecoveryTimeout(); timeout > defaultRecoveryTimeout && r.Timeouts.Recovery == 0 {
+		m.Derived.RecoveryTimeout = timeout
+	}
 	m.Software = r.programs.software()
 	m.Optional = r.optional
 	if r.deterministic() { // see finishManifest

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
@@ -59,6 +60,8 @@ func (r *run) phases(ctx, clean context.Context) error {
 			}
 		}
 	}
+	stopWatching := sync.OnceFunc(concurrently.Start(ctx, r.availability.watchRestarts))
+	defer stopWatching()
 	heal := func() error { return nil }
 	if clean.Err() == nil {
 		if r.leaders == nil {
@@ -100,6 +103,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 		r.availability.awaitRecovery(recovering, healed)
 		release()
 	}
+	stopWatching()
 	r.load.Stop()
 	if err := r.failure(ctx); err != nil {
 		return err
@@ -166,7 +170,7 @@ func (r *run) warmUp(ctx context.Context) error {
 	if only := r.load.OnlyServer(); only != "" {
 		r.tell("only %s answers requests; if only the leader serves, set leader-only: true (Target.LeaderOnly)", only)
 	}
-	calibration.Finish(r.Concurrency)
+	calibration.Finish(r.Concurrency - r.observerCount())
 	timeout, rate := calibration.Timeout(), calibration.Rate()
 	if timeout != r.Timeout || rate != r.Rate {
 		r.tell("the system responds slowly; using a timeout of %v and a rate of %g operations/s", timeout, rate)

@@ -76,8 +76,8 @@ func TestRoles(t *testing.T) {
 		if got := recorded.Manifest.Roles; len(got) != 6 || got["n2"] != "controller" || got["n3"] != "store" {
 			t.Errorf("the manifest has %v", got)
 		}
-		if recorded.Manifest.Concurrency != 16 {
-			t.Errorf("%d clients, want 4 for each of 4 nodes", recorded.Manifest.Concurrency)
+		if recorded.Manifest.Concurrency != 32 {
+			t.Errorf("%d clients, want 4 and 4 observers for each of 4 nodes", recorded.Manifest.Concurrency)
 		}
 		through := map[string]int{}
 		for _, operation := range recorded.History.Operations {

@@ -52,7 +52,8 @@ func TestANodeThatServesOnlyReadsOrUpdates(t *testing.T) {
 		"updates fail":        {err: errReset, want: checker.NotAsClaimed, says: "n2 did not recover"},
 		"unlike a replica":    {err: errHangs, replica: errRejected, want: checker.NotAsClaimed, says: "n2 did not recover"},
 		"reads are refused":   {reads: true, err: errRejected, want: checker.Undecided, says: "n2 answered none of"},
-		"updates are refused": {err: errRejected, want: checker.AsClaimed},
+		"updates are refused": {err: errRejected, want: checker.NotAsClaimed, says: "no demoted primary"},
+		"demoted":             {err: errRejected, replica: errRejected, want: checker.AsClaimed},
 		"like a replica":      {err: errReset, replica: errReset, want: checker.AsClaimed},
 		"recovers late":       {err: errHangs, until: 5 * time.Second, want: checker.AsClaimed},
 	} {

@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 // listenProbe limits each step of a test for whether a port is open.
@@ -18,7 +21,7 @@ const listenProbe = 250 * time.Millisecond
 // of their ports yet.
 func (a availability) stillStarting(ctx context.Context, nodes []cluster.Node) []cluster.Node {
 	return slices.DeleteFunc(slices.Clone(nodes), func(node cluster.Node) bool {
-		if !a.load.Situation.WasRestarted(node) || a.load.Members.State(node) != cluster.Running {
+		if a.load.Situation.Restarted(node) == 0 || a.load.Members.State(node) != cluster.Running {
 			return true
 		}
 		return listensOnAny(ctx, a.load.Members, node, a.trial.Target.Ports)
@@ -47,4 +50,28 @@ func listens(ctx context.Context, c cluster.Cluster, address string) bool {
 	}
 	_, err = conn.Read(make([]byte, 1))
 	return err == nil || errors.Is(err, os.ErrDeadlineExceeded)
+}
+
+// watchRestarts records when restarted nodes listen, while the cluster does not serve. An outage counts only from then.
+func (a availability) watchRestarts(ctx context.Context) {
+	pause := startingProbe
+	if bound := a.trial.policy().Bound(guarantee.LongFault); bound > 0 {
+		const probesPerBound = 10
+		pause = min(pause, max(bound/probesPerBound, listenProbe))
+	}
+	noted := map[cluster.Node]time.Duration{}
+	for concurrently.Sleep(ctx, pause) {
+		now := a.load.Recorder.Now()
+		if !a.load.Recovery(now-pause).Waits && !a.load.KeysFail() {
+			continue
+		}
+		for _, node := range a.load.Members.Nodes() {
+			restarted := a.load.Situation.Restarted(node)
+			silent := restarted > noted[node] && now-restarted >= pause && !a.load.AnsweredSince(node, restarted)
+			if silent && a.load.Members.State(node) == cluster.Running && listensOnAny(ctx, a.load.Members, node, a.trial.Target.Ports) && ctx.Err() == nil {
+				noted[node] = now
+				a.load.Recorder.Event(history.Event{Type: history.Listens, Nodes: []cluster.Node{node}})
+			}
+		}
+	}
 }

@@ -102,7 +102,7 @@ func (t Trial) Longest() time.Duration {
 	_, duration := t.faultsForClaim()
 	longest := 2*start + pacing.MaxWarmUp + t.Quiet + duration + t.Recovery + maxFinalTimeout
 	longest += pacing.MaxWaits*t.failoverTimeout() + maxSettleTimeouts*t.settleTimeout() + cmp.Or(t.Timeouts.Recovery, max(startupFactor*start, recoveryAttempts*t.Timeout)) + t.Timeouts.Membership
-	longest += 2 * (t.outlasted(guarantee.CalmForBound) + t.outlasted(guarantee.OldUpdates) + t.outlasted(guarantee.FaultsApart))
+	longest += 2*(t.outlasted(guarantee.CalmForBound)+t.outlasted(guarantee.OldUpdates)+t.outlasted(guarantee.FaultsApart)+t.outlasted(guarantee.LongFault)) + retryTimeout
 	if t.restartsAtEnd() {
 		longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) + (maxSettleTimeouts+1)*t.settleTimeout()
 	}
@@ -126,7 +126,12 @@ func (r *run) recoveryTimeout() time.Duration {
 	if r.load != nil {
 		_, backoff = r.load.Situation.TCPResumed()
 	}
-	return r.inspection.RecoveryLimit(cmp.Or(r.Timeouts.Recovery, max(defaultRecoveryTimeout, startupFactor*r.startup, recoveryAttempts*r.Timeout)+backoff))
+	return r.inspection.RecoveryLimit(cmp.Or(r.Timeouts.Recovery, r.derivedRecoveryTimeout()+backoff))
+}
+
+// derivedRecoveryTimeout returns the default without the allowance for TCP. It outlasts a claimed bound on outages.
+func (r *run) derivedRecoveryTimeout() time.Duration {
+	return max(defaultRecoveryTimeout, startupFactor*r.startup, recoveryAttempts*r.Timeout, r.outlasted(guarantee.LongFault)*5/4)
 }
 
 // finalTimeout limits the final operations. It grows with a client timeout above one second.

@@ -152,7 +152,7 @@ func (t *Trial) complete(ctx context.Context) error {
 	if t.layout, err = t.Target.layOut(t.Nodes); err != nil {
 		return err
 	}
-	t.Concurrency = cmp.Or(t.Concurrency, 4*len(t.layout.serving))
+	t.Concurrency = cmp.Or(t.Concurrency, t.defaultConcurrency())
 	if t.Concurrency < 1 || t.Concurrency > MaxConcurrency {
 		return fmt.Errorf("trial: invalid client count %d (want 1 to %d)", t.Concurrency, MaxConcurrency)
 	}

@@ -30,7 +30,7 @@ func (f *trialFlags) sound(command *cobra.Command) error {
 	given := command.Flags().Changed
 	switch {
 	case given("concurrency") && (f.given.Concurrency < 1 || f.given.Concurrency > harness.MaxConcurrency):
-		return badFlag("concurrency", f.given.Concurrency, "must be between 1 and %d; omit it for 4 clients per node", harness.MaxConcurrency)
+		return badFlag("concurrency", f.given.Concurrency, "must be between 1 and %d; omit it for the default", harness.MaxConcurrency)
 	case math.IsNaN(f.given.Rate) || math.IsInf(f.given.Rate, 0) || 0 <= f.given.Rate && f.given.Rate < minRate:
 		return badFlag("rate", f.given.Rate, "must be at least %v operations per second, or -1 for no limit", minRate)
 	case given("operations") && f.given.Operations < 1:

@@ -68,7 +68,7 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	group(flags, clusterFlags, "world", "consent", "nodes", "set", "sync-time", "age")
 
 	flags.StringVar(&f.given.Workload, "workload", spec.DefaultWorkload, "`name` or YAML file of the workload (see \"list workloads\"); if not set, one that the target supports")
-	flags.IntVar(&f.given.Concurrency, "concurrency", 0, "number of clients, spread over the nodes (default: 4 per node)")
+	flags.IntVar(&f.given.Concurrency, "concurrency", 0, "number of clients, spread over the nodes (default: 4 per node, and 4 observers for most workloads)")
 	flags.Float64Var(&f.given.Rate, "rate", 600, "total `number` of operations per second, or -1 for no limit; if not set, it is lowered for a slow system")
 	flags.IntVar(&f.given.Operations, "operations", 0, "stop the workload after this many operations (default: no limit)")
 	flags.IntVar(&f.given.Deletes, "deletes", 0, "`percentage` of updates that delete a key or remove from a set, from 1 to 50, or -1 for none (kv then keeps its own mix)")

@@ -48,7 +48,7 @@ func TestNumbersThatNoTrialCanHaveAreRefused(t *testing.T) {
 		want   string // after the flag and the first value
 	}{
 		{"nodes", []string{"0", "-3", "65"}, "must be between 1 and 64"},
-		{"concurrency", []string{"0", "-1", "10001"}, "must be between 1 and 10000; omit it for 4 clients per node"},
+		{"concurrency", []string{"0", "-1", "10001"}, "must be between 1 and 10000; omit it for the default"},
 		{"rate", []string{"0", "NaN", "Inf", "-Inf", "1e-300"}, "must be at least 0.001 operations per second, or -1 for no limit"},
 		{"operations", []string{"0", "-1"}, "must be at least 1; omit it for no limit"},
 		{"seed", []string{"0", "-1", "x"}, "must be at least 1; omit it for a random seed"},

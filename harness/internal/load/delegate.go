@@ -36,7 +36,7 @@ type waiters struct {
 }
 
 // maxCandidates limits the search for a waiter, which would otherwise visit all workers of a single node.
-const maxCandidates = 8
+const maxCandidates = 32
 
 func (ws *waiters) add(w *waiter) {
 	ws.mu.Lock()
@@ -61,13 +61,13 @@ func (ws *waiters) remove(w *waiter) {
 	ws.all, w.index = ws.all[:len(ws.all)-1], -1
 }
 
-// offer gives the delegation to a waiter that is not at the node, and reports whether there was one.
-func (ws *waiters) offer(d *delegation, node cluster.Node) bool {
+// offer gives the delegation to a waiter at a suitable node, and reports whether there was one.
+func (ws *waiters) offer(d *delegation, suits func(cluster.Node) bool) bool {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	for range min(len(ws.all), maxCandidates) {
 		ws.cursor = (ws.cursor + 1) % len(ws.all)
-		if w := ws.all[ws.cursor]; w.node != node {
+		if w := ws.all[ws.cursor]; suits(w.node) {
 			ws.remove(w)
 			w.inbox <- d
 			return true
@@ -76,11 +76,11 @@ func (ws *waiters) offer(d *delegation, node cluster.Node) bool {
 	return false
 }
 
-// delegate has a worker at another node invoke the operation, and waits until that is over or the round ends.
+// delegate has a worker at a suitable node invoke the operation, and waits until that is over or the round ends.
 // It returns false if no such worker is waiting.
-func (s *seat) delegate(r *Round, operation history.Operation) bool {
+func (s *seat) delegate(r *Round, operation history.Operation, suits func(cluster.Node) bool) bool {
 	d := &delegation{operation, make(chan *history.Operation, 1)}
-	if !s.load.waiting.offer(d, s.node) {
+	if !s.load.waiting.offer(d, suits) {
 		return false
 	}
 	select {

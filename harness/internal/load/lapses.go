@@ -28,10 +28,10 @@ func (r *replies) observe(o *history.Operation, kinds history.Kinds, timeout tim
 	r.tracker.Observe(o, class, serving.ReplyTo(o, timeout))
 }
 
-func (r *replies) endWarmUp() {
+func (r *replies) endWarmUp(roles map[cluster.Node]string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.tracker.EndWarmUp(nil)
+	r.tracker.EndWarmUp(roles)
 }
 
 // FullRecovery is like Recovery, but each node must serve both reads and updates, as far as its role does.

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
@@ -34,12 +35,18 @@ type Session struct {
 type Config struct {
 	Members     *membership.Cluster
 	Servers     []cluster.Node // the nodes that serve clients; nil if all members do
+	Roles       map[cluster.Node]string
 	Recorder    *history.Recorder
 	Guard       *guard.Guard
 	Secrets     *secrets.Set
 	Calibration *pacing.Calibration
 	Focus       *pacing.Focus // nil for an even load
 	DefaultRate float64       // the rate that Throttle assumes if there is no limit
+
+	// Observers is the number of workers, the last ones, that stay at their nodes and take no part in the final rounds.
+	Observers int
+	// RoutesUpdates lets a worker whose node refuses updates hand them to one at a node that accepts them.
+	RoutesUpdates bool
 
 	Workload   string // its name
 	Kinds      func() history.Kinds
@@ -62,17 +69,23 @@ type Load struct {
 	Config
 	// Generators has one generator for each worker. The caller sets it before Start. They outlive
 	// Stop, so that no value is written twice.
-	Generators    []Generator
+	Generators []Generator
+	// Observe, if not nil, receives every completed operation. The caller sets it before Start.
+	Observe       func(*history.Operation)
 	Situation     Situation
 	LatestUpdates persistence.Sample
 
 	seats      []*seat
+	slots      int // the number of nodes that served at the start
 	counts     counts
 	waiting    waiters
 	replies    replies
+	keys       failingKeys
+	routes     routes
 	settling   *settle.Tracker
 	unrecorded atomic.Bool    // whether operations stay out of the history; it changes only between rounds
 	withheld   atomic.Uint64  // the bits of the share of the rate that is not offered for now
+	throttled  atomic.Int64   // since when some has been withheld, or 0
 	hung       sync.WaitGroup // client calls that have not returned, including Close
 
 	lastRound atomic.Int64 // the number of operations in the last round
@@ -85,6 +98,7 @@ type Load struct {
 // New returns a load with one worker for each of the sessions, which may be nil.
 func New(c Config, sessions []*Session) *Load {
 	l := &Load{Config: c, settling: settle.NewTracker(c.Kinds(), !c.LeaderOnly)}
+	l.keys.tracker, l.slots = service.NewKeys(c.Kinds()), len(l.Serving())
 	if c.TCPBackoff {
 		l.Situation.backoff = backoff.NewTracker(c.Members.Cluster.Nodes())
 	}
@@ -96,6 +110,9 @@ func New(c Config, sessions []*Session) *Load {
 	}
 	return l
 }
+
+// ownSeats returns the workers that are no observers.
+func (l *Load) ownSeats() []*seat { return l.seats[:len(l.seats)-l.Observers] }
 
 // Node returns the node that a worker uses. The workers must not be running.
 func (l *Load) Node(worker int) cluster.Node { return l.seats[worker].node }
@@ -111,7 +128,7 @@ func (l *Load) Serving() []cluster.Node {
 // Note records an event and updates the Situation.
 func (l *Load) Note(event history.Event) {
 	if event.Phase == history.Faults {
-		l.replies.endWarmUp()
+		l.replies.endWarmUp(l.Roles)
 	}
 	if event.Case != "" {
 		l.Calibration.Share()
@@ -130,7 +147,7 @@ func (l *Load) Start(ctx context.Context) {
 	l.done = done
 	go func() {
 		defer close(done)
-		l.run(ctx, func(worker int) Generator { return l.Generators[worker] }, 1, 0)
+		l.run(ctx, l.seats, func(worker int) Generator { return l.Generators[worker] }, 1, 0)
 	}()
 }
 
@@ -168,7 +185,7 @@ func (l *Load) FinalRound(ctx context.Context, generator func(worker int) Genera
 	if l.LeaderOnly { // most tries go to other nodes
 		tries = max(tries, 4*len(l.Serving()))
 	}
-	l.run(ctx, generator, tries, patience)
+	l.run(ctx, l.ownSeats(), generator, tries, patience)
 	round := l.settling.End()
 	l.lacked = l.lacked || round.Missing
 	return round
@@ -180,13 +197,13 @@ func (l *Load) NodesAgree() bool { return l.settling.Agreed() }
 // FreezeAnswers calls [settle.Tracker.Freeze].
 func (l *Load) FreezeAnswers() bool { return l.settling.Freeze() }
 
-// run lets every worker issue its generator's operations, and returns when all have stopped.
-func (l *Load) run(ctx context.Context, generator func(worker int) Generator, tries int, patience time.Duration) {
+// run lets the workers issue their generators' operations, and returns when all have stopped.
+func (l *Load) run(ctx context.Context, seats []*seat, generator func(worker int) Generator, tries int, patience time.Duration) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	before := l.Counts().All()
 	var working sync.WaitGroup
-	for _, seat := range l.seats {
+	for _, seat := range seats {
 		working.Add(1)
 		go seat.run(&Round{ctx: ctx, stop: stop, now: l.Recorder.Now, generator: generator(seat.index), tries: tries, patience: patience, ended: working.Done}, nil)
 	}
@@ -230,6 +247,11 @@ func (l *Load) Throttle(share float64) {
 	if l.Focus != nil {
 		return
 	}
+	if share >= 1 {
+		l.throttled.Store(0)
+	} else {
+		l.throttled.CompareAndSwap(0, int64(l.Recorder.Now()))
+	}
 	l.withheld.Store(math.Float64bits(1 - min(max(share, minThrottledRate/l.nominalRate()), 1)))
 }
 
@@ -238,7 +260,7 @@ func (l *Load) Share() float64 { return 1 - math.Float64frombits(l.withheld.Load
 
 // Interval returns the mean time between two operations of one worker at the full rate.
 func (l *Load) Interval() time.Duration {
-	return time.Duration(float64(len(l.seats)) / l.nominalRate() * float64(time.Second))
+	return time.Duration(float64(len(l.ownSeats())) / l.nominalRate() * float64(time.Second))
 }
 
 // Wait returns when the time is up, ctx ends, the workers are done, or, if operations > 0, that many

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 const (
@@ -37,6 +38,16 @@ type seat struct {
 	unanswered int // how many operations in a row got no answer
 }
 
+func (s *seat) observes() bool { return s.index >= len(s.load.ownSeats()) }
+
+// callTimeout returns the timeout of an operation's try-th attempt. An observer keeps its pace while the others wait longer.
+func (s *seat) callTimeout(try int) time.Duration {
+	if s.observes() {
+		return s.load.Calibration.Timeout()
+	}
+	return s.load.Calibration.CallTimeout(try)
+}
+
 // run continues the round until its generator or context ends, or nothing more can be recorded. It calls
 // the client on its own goroutine, because a handoff would cost as much as a fast call. If a call hangs,
 // that goroutine is abandoned and another calls run, with the abandoned operation as last.
@@ -53,7 +64,7 @@ func (s *seat) run(r *Round, last *history.Operation) {
 	r.timer = time.NewTimer(0)
 	defer r.timer.Stop()
 	for s.next(r, last) {
-		c := &call{seat: s, round: r, timeout: s.load.Calibration.CallTimeout(r.try)}
+		c := &call{seat: s, round: r, timeout: s.callTimeout(r.try)}
 		calling = true
 		if !c.run() {
 			return // another goroutine has taken over
@@ -69,14 +80,14 @@ func (s *seat) next(r *Round, last *history.Operation) bool {
 	if r.delegate != nil {
 		r.delegate.done <- last
 		r.delegate = nil
-		return s.await(r, r.planned)
+		return s.await(r, r.planned) && (!s.route(r) || s.generate(r))
 	}
 	if last != nil {
 		s.previous = last
 		r.End(last)
 		s.seekLeader(last)
 		failed := !last.Answered() && (last.Outcome == history.Fail || r.tries > 1)
-		if failed && !r.sleep(s.retryPause(r)) {
+		if failed && !s.observes() && !r.sleep(s.retryPause(r)) {
 			return false
 		}
 		switch {
@@ -121,8 +132,13 @@ func (s *seat) generate(r *Round) bool {
 			r.End(nil)
 			return false
 		}
-		if !step.Elsewhere || !s.delegate(r, step.Operation) {
-			return s.await(r, plannedStep{step.Operation, r.now() + step.Wait, step.Deferrable})
+		if !step.Elsewhere || !s.delegate(r, step.Operation, func(node cluster.Node) bool { return node != s.node }) {
+			if !s.await(r, plannedStep{step.Operation, r.now() + step.Wait, step.Deferrable}) {
+				return false
+			}
+			if !s.route(r) {
+				return true
+			}
 		}
 	}
 }
@@ -189,6 +205,13 @@ func (s *seat) complete(operation *history.Operation) {
 	s.load.replies.observe(operation, kinds, s.load.Calibration.Timeout())
 	if kinds.OfOperation(operation).Changed(operation) {
 		s.load.LatestUpdates.Add(operation)
+	}
+	if class, counts := service.ClassOf(operation, kinds); counts {
+		s.load.keys.observe(operation, class, s.load.ObservationInterval())
+		s.load.routes.observe(operation, class, s.load.Calibration.Timeout())
+	}
+	if s.load.Observe != nil {
+		s.load.Observe(operation)
 	}
 	s.load.Completed(operation)
 	s.load.settling.Observe(s.index, operation)

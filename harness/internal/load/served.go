@@ -13,15 +13,15 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
-// A service holds the invocation times of the last completed and the last answered operation of one
+// A lastReply holds the invocation times of the last completed and the last answered operation of one
 // kind. Zero means none.
-type service struct {
+type lastReply struct {
 	asked, answered atomic.Int64
 	node            atomicString // through which the last answer came
 	server          atomicString // which gave it
 }
 
-func (s *service) note(operation *history.Operation, answered bool) {
+func (s *lastReply) note(operation *history.Operation, answered bool) {
 	s.asked.Store(int64(operation.Invoke))
 	if answered {
 		if s.node.Load() != operation.Node {
@@ -34,14 +34,16 @@ func (s *service) note(operation *history.Operation, answered bool) {
 	}
 }
 
-func (s *service) askedSince(moment time.Duration) bool { return s.asked.Load() > int64(moment) }
+func (s *lastReply) askedSince(moment time.Duration) bool { return s.asked.Load() > int64(moment) }
 
-func (s *service) answeredSince(moment time.Duration) bool { return s.answered.Load() > int64(moment) }
+func (s *lastReply) answeredSince(moment time.Duration) bool {
+	return s.answered.Load() > int64(moment)
+}
 
 // services is what one worker has been served.
 type services struct {
-	all, reads, updates service
-	others              service     // that are not known to read or to update
+	all, reads, updates lastReply
+	others              lastReply   // that are not known to read or to update
 	open                atomic.Bool // an operation waits for its answer
 }
 
@@ -100,10 +102,10 @@ func (l *Load) Recovery(since time.Duration) (now Recovery) {
 	}
 	for _, kind := range []struct {
 		name string
-		of   func(*services) *service
+		of   func(*services) *lastReply
 	}{
-		{"update", func(s *services) *service { return &s.updates }},
-		{"read", func(s *services) *service { return &s.reads }},
+		{"update", func(s *services) *lastReply { return &s.updates }},
+		{"read", func(s *services) *lastReply { return &s.reads }},
 	} {
 		var issued, asked, served bool
 		for _, seat := range l.seats {
@@ -123,7 +125,7 @@ func (l *Load) Recovery(since time.Duration) (now Recovery) {
 // Unacknowledged returns which of "update" and "read" the workload has issued, but no node of the quorum
 // has acknowledged if it was invoked after since. For other workloads, any answer counts.
 func (l *Load) Unacknowledged(quorum []cluster.Node, since time.Duration) (missing []string) {
-	state := func(of func(*services) *service) (issued, acknowledged bool) {
+	state := func(of func(*services) *lastReply) (issued, acknowledged bool) {
 		for _, seat := range l.seats {
 			s := of(&seat.lately)
 			issued = issued || s.askedSince(0)
@@ -131,13 +133,13 @@ func (l *Load) Unacknowledged(quorum []cluster.Node, since time.Duration) (missi
 		}
 		return issued, acknowledged
 	}
-	if issued, acknowledged := state(func(s *services) *service { return &s.updates }); issued && !acknowledged {
+	if issued, acknowledged := state(func(s *services) *lastReply { return &s.updates }); issued && !acknowledged {
 		missing = append(missing, "update")
 	}
-	if issued, acknowledged := state(func(s *services) *service { return &s.reads }); issued && !acknowledged {
+	if issued, acknowledged := state(func(s *services) *lastReply { return &s.reads }); issued && !acknowledged {
 		missing = append(missing, "read")
 	}
-	if _, answered := state(func(s *services) *service { return &s.all }); !answered && len(missing) == 0 {
+	if _, answered := state(func(s *services) *lastReply { return &s.all }); !answered && len(missing) == 0 {
 		missing = append(missing, "operation")
 	}
 	return missing
@@ -154,6 +156,11 @@ func (l *Load) Serves(node cluster.Node, within time.Duration) bool {
 	return l.Members.State(node) == cluster.Running && (nodeAnswered || !seated && anyAnswered)
 }
 
+// AnsweredSince reports whether the node has answered a request that was invoked after the moment.
+func (l *Load) AnsweredSince(node cluster.Node, moment time.Duration) bool {
+	return slices.ContainsFunc(l.seats, func(s *seat) bool { return s.lately.all.answeredSince(moment) && s.lately.all.node.Load() == node })
+}
+
 // UpdatedSince reports whether an update that was invoked after the moment has been acknowledged.
 func (l *Load) UpdatedSince(moment time.Duration) bool {
 	return slices.ContainsFunc(l.seats, func(s *seat) bool { return s.lately.updates.answeredSince(moment) })
@@ -162,10 +169,10 @@ func (l *Load) UpdatedSince(moment time.Duration) bool {
 // Updated implements harness.Stage.Updated.
 func (l *Load) Updated(within time.Duration) (nodes []cluster.Node) {
 	since := max(0, l.Recorder.Now()-within)
-	of := func(s *seat) *service { return &s.lately.updates }
-	for _, fallback := range []func(*seat) *service{
-		func(s *seat) *service { return &s.lately.others },
-		func(s *seat) *service { return &s.lately.all },
+	of := func(s *seat) *lastReply { return &s.lately.updates }
+	for _, fallback := range []func(*seat) *lastReply{
+		func(s *seat) *lastReply { return &s.lately.others },
+		func(s *seat) *lastReply { return &s.lately.all },
 	} {
 		if !slices.ContainsFunc(l.seats, func(s *seat) bool { return of(s).askedSince(0) }) {
 			of = fallback

@@ -16,8 +16,8 @@ type Situation struct {
 	phase  history.Phase
 	faults []history.Event // active
 
-	healed    time.Duration // when the last fault was healed
-	restarted []string      // nodes that a fault has restarted
+	healed    time.Duration            // when the last fault was healed
+	restarted map[string]time.Duration // when a fault last restarted each node
 	backoff   *backoff.Tracker
 }
 
@@ -29,9 +29,7 @@ func (s *Situation) Note(event history.Event, now time.Duration) {
 	if event.Type == history.Heal {
 		s.healed = now
 	}
-	if family := event.Of(); event.Type == history.Inject && (family.Ends || family.Exits || family.Instant) || event.Type == history.Heal && event.Fault == 0 {
-		s.restarted = slices.Compact(slices.Sorted(slices.Values(append(s.restarted, event.Nodes...))))
-	}
+	s.noteRestarts(event, now)
 	switch {
 	case event.Type == history.PhaseBegins:
 		s.phase = event.Phase
@@ -64,11 +62,27 @@ func (s *Situation) faulty() bool {
 	return len(s.faults) > 0
 }
 
-// WasRestarted reports whether a fault has restarted the node.
-func (s *Situation) WasRestarted(node string) bool {
+func (s *Situation) noteRestarts(event history.Event, now time.Duration) {
+	restarts := func(fault history.Event) bool { return fault.Of().Ends || fault.Of().Exits || fault.Of().Instant }
+	heals := func(fault history.Event) bool { return fault.Fault == event.Fault && restarts(fault) }
+	injected := event.Type == history.Inject && restarts(event)
+	healed := event.Type == history.Heal && (event.Fault == 0 || slices.ContainsFunc(s.faults, heals))
+	if !injected && !healed {
+		return
+	}
+	if s.restarted == nil {
+		s.restarted = map[string]time.Duration{}
+	}
+	for _, node := range event.Nodes {
+		s.restarted[node] = max(now, 1)
+	}
+}
+
+// Restarted returns when a fault last restarted the node, or 0 if none has.
+func (s *Situation) Restarted(node string) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Contains(s.restarted, node)
+	return s.restarted[node]
 }
 
 // describe returns the phase, and the active faults in a few words each.

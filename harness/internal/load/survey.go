@@ -14,7 +14,7 @@ func (l *Load) Survey(ctx context.Context, generator func(worker int) Generator)
 	l.unrecorded.Store(true)
 	defer l.unrecorded.Store(false)
 	answers := make([][]history.Operation, len(l.seats))
-	l.run(ctx, func(worker int) Generator {
+	l.run(ctx, l.ownSeats(), func(worker int) Generator {
 		next, silent := generator(worker), false
 		note := func(o *history.Operation) {
 			silent = o != nil && o.Outcome == history.Info

@@ -27,6 +27,8 @@ type Result struct {
 	Repeatable bool
 	// Drains means that it took elements from queues or events from watches, or tried to.
 	Drains bool
+	// Behind has a read for each node that lacked an update which another node had.
+	Behind []Straggler
 }
 
 // A question is a read to which all nodes should give the same answer.
@@ -48,6 +50,8 @@ type answer struct {
 	node   string
 	digest uint64
 	lag    int64 // the number of updates that it lacks
+	// straggler is nil unless it lacks some, and can be repeated by itself.
+	straggler *Straggler
 }
 
 // progress is what a reader got in earlier rounds.
@@ -103,7 +107,9 @@ func (t *Tracker) read(worker int, r *account.Read) {
 		r.Op = &dequeue
 		t.round.drained[q.key] = r
 	case !r.Partial:
-		t.round.add(reader{q, worker}, r.Op.Node, r.Contents(), r.Lacks(history.Never).Count)
+		gap := r.Lacks(history.Never)
+		t.round.add(reader{q, worker}, r.Op.Node, r.Contents(), gap.Count)
+		t.round.answers[reader{q, worker}].straggler = stragglerOf(worker, r, gap)
 	case r.Op.Kind != history.ReadLog:
 		q.input = r.Op.Input.String()
 		t.round.add(reader{q, worker}, r.Op.Node, r.Contents(), 0)
@@ -167,6 +173,7 @@ func (t *Tracker) End() Result {
 		result.Complete = result.Complete && len(different[q]) > 0
 	}
 	t.latest = different
+	result.Behind = r.stragglers(different)
 	keys, nodes := map[account.Name]bool{}, map[string]bool{} // whether each that answered is amiss
 	lacking := map[int]int64{}
 	for who, a := range r.answers {

@@ -47,3 +47,10 @@ func (u *Unread) Keys() []string {
 	defer u.mu.Unlock()
 	return slices.Clone(u.keys)
 }
+
+// Has reports whether the key is one of those chosen so far.
+func (u *Unread) Has(key string) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.chosen[key]
+}

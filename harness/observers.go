@@ -1,0 +1,86 @@
+package harness
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/observer"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
+)
+
+const (
+	// clientsPerNode is the default number of the workload's own clients at each serving node.
+	clientsPerNode = 4
+	// ownReadsKept is one in how many of its reads a workload keeps if the observers' reads replace them.
+	ownReadsKept = 4
+	// heartbeatReaders is the fewest workers that read the heartbeats at the end.
+	heartbeatReaders = 5
+)
+
+// heartbeat returns the observations of the workload, or nil if the trial has none.
+func (t *Trial) heartbeat() *heartbeat.Plan {
+	if t.aging.Ages {
+		return nil
+	}
+	return heartbeat.For(t.Workload)
+}
+
+func (t *Trial) defaultConcurrency() int {
+	if t.heartbeat() == nil {
+		return clientsPerNode * len(t.layout.serving)
+	}
+	return (clientsPerNode + observer.PerNode) * len(t.layout.serving)
+}
+
+// observerCount returns how many of the workers, the last ones, are observers.
+func (t *Trial) observerCount() int {
+	if t.heartbeat() == nil {
+		return 0
+	}
+	return observer.Among(t.Concurrency/len(t.layout.serving)) * len(t.layout.serving)
+}
+
+// newObservers returns the trial's observers, or nil if it has none.
+func (t *Trial) newObservers(l *load.Load, unread *settle.Unread) *observer.Observers {
+	count, slots := t.observerCount(), len(t.layout.serving)
+	if count == 0 {
+		return nil
+	}
+	leavesKeysUnread := t.leavesKeysUnread()
+	return observer.New(observer.Config{
+		Plan: t.heartbeat(), Workers: t.Concurrency, Slots: slots, PerSlot: count / slots, LeaderOnly: t.Target.LeaderOnly,
+		Interval: l.ObservationInterval, Failing: l.FailingKey,
+		Unread: func(key string) bool { return leavesKeysUnread && unread.Has(key) },
+	})
+}
+
+// observing returns the generator of an observer. It waits by itself, so that it chooses each operation when that is due.
+func observing(o *observer.Observer, node func() string) Generator {
+	return GeneratorFunc(func(turn *Turn) (history.Operation, bool) {
+		for {
+			next, again := o.Next(node(), turn.Now, turn.Previous)
+			if again == 0 {
+				return next, true
+			}
+			if !turn.reach(again) {
+				return history.Operation{}, false
+			}
+		}
+	})
+}
+
+// withFewerReads leaves out most of a generator's reads.
+func withFewerReads(r *rand.Rand, generator Generator) Generator {
+	return except(func(o history.Operation) bool { return o.Kind == history.ReadAll && r.IntN(ownReadsKept) != 0 }, generator)
+}
+
+// rateBeside returns the part of a rate that the observers, which may be nil, leave to the workload.
+func rateBeside(observers *observer.Observers, rate float64, now time.Duration) float64 {
+	if observers == nil || rate <= 0 {
+		return rate
+	}
+	return max(rate-observers.Rate(now), rate/2)
+}

@@ -1,0 +1,112 @@
+package workloads
+
+import (
+	"sync"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
+)
+
+func init() { heartbeat.For = heartbeatOf }
+
+// heartbeatOf implements heartbeat.For. Queues, locks, IDs, leases and atomic commits have no harmless operations.
+func heartbeatOf(workload any) *heartbeat.Plan {
+	switch w := workload.(type) {
+	case Register:
+		return w.defaults().heartbeat()
+	case Set:
+		plan := onOneObject(readAll, func(value int64) history.Operation { return onElement(history.Add, value) })
+		plan.CostlyReads = w == Set{}
+		return plan
+	case Counter:
+		return onOneObject(read, func(int64) history.Operation { return increment })
+	case Bank:
+		return onOneObject(readAll, func(value int64) history.Operation {
+			return history.Operation{Kind: history.Transfer, Input: history.Ints(value%bankAccounts, (value+1)%bankAccounts, 1)}
+		})
+	case Log:
+		return logHeartbeat()
+	case *KV:
+		return w.heartbeat()
+	case *Transactions:
+		return w.heartbeat()
+	}
+	return nil
+}
+
+// onOneObject returns the plan of a workload whose only object lives for the whole trial.
+func onOneObject(read history.Operation, update func(value int64) history.Operation) *heartbeat.Plan {
+	return &heartbeat.Plan{
+		Update: func(_ int, value int64) history.Operation { return update(value) },
+		Read:   func(int, string) history.Operation { return read },
+	}
+}
+
+// heartbeat gives each slot a key that follows those of the first generation, because clients may rely on the form of a key.
+func (r Register) heartbeat() *heartbeat.Plan {
+	if r.ReadPercent == 0 || r.ReadPercent+r.CompareAndSetPercent+r.DeletePercent >= 100 { // It must do without reads or writes.
+		return nil
+	}
+	return &heartbeat.Plan{
+		Update: func(slot int, value int64) history.Operation {
+			return history.Operation{Kind: history.Write, Key: registerKey(0, r.Keys+slot), Input: history.Ints(value)}
+		},
+		Read: func(slot int, _ string) history.Operation {
+			return history.Operation{Kind: history.Read, Key: registerKey(0, r.Keys+slot)}
+		},
+		OwnKeys: true, Registers: true,
+	}
+}
+
+// logHeartbeat reads the end of the log, as far as the node has shown it.
+func logHeartbeat() *heartbeat.Plan {
+	var mu sync.Mutex
+	shown := map[string]int64{}
+	return &heartbeat.Plan{
+		Update: func(_ int, value int64) history.Operation {
+			return history.Operation{Kind: history.Append, Input: history.Ints(value)}
+		},
+		Read: func(_ int, node string) history.Operation {
+			mu.Lock()
+			defer mu.Unlock()
+			return readLog(shown[node])
+		},
+		Completed: func(o *history.Operation, _ bool) {
+			mu.Lock()
+			defer mu.Unlock()
+			shown[o.Node] = max(shown[o.Node], lastRead(o, 0))
+		},
+	}
+}
+
+// heartbeat uses a key of the workload. It lives for the whole trial only if the store has revisions, because the check
+// of any other store needs short histories.
+func (w *KV) heartbeat() *heartbeat.Plan {
+	request := func(kind history.Kind, value int64) history.Operation {
+		return kvRequest(kind, w.known.prefix(0)+"0", value).Operation(kvNamespace)
+	}
+	return &heartbeat.Plan{
+		Update: func(_ int, value int64) history.Operation { return request(kv.Put, value) },
+		Read:   func(int, string) history.Operation { return request(kv.Get, 0) },
+		Completed: func(o *history.Operation, observed bool) {
+			if observed {
+				w.known.count(w.known.prefix(0), o)
+			}
+		},
+	}
+}
+
+// observedValues keeps the observers' values apart from those that a *Transactions counts.
+const observedValues = 1_000_000_000
+
+func (t *Transactions) heartbeat() *heartbeat.Plan {
+	step := func(slot int, changes bool, value int64) history.Operation {
+		return transact([]MicroOp{{Does: t.does(changes), Key: t.key(0, t.keys()+slot), Value: value}})
+	}
+	return &heartbeat.Plan{
+		Update:  func(slot int, value int64) history.Operation { return step(slot, true, observedValues+value) },
+		Read:    func(slot int, _ string) history.Operation { return step(slot, false, 0) },
+		OwnKeys: true,
+	}
+}
