@@ -136,6 +136,8 @@ type examiner struct {
 	values sampledValues
 	silent bool // a watch has delivered nothing, so later ones are not waited for
 
+	primary cluster.Node // the only node that accepts updates, if the others serve reads
+
 	creates bool // the client declares history.CreateIfAbsent
 }
 
@@ -196,8 +198,18 @@ func (e *examiner) restart(ctx context.Context) error {
 
 // sample has a client at each node carry out the workload's Samples.
 func (e *examiner) sample(ctx context.Context, workload Sampler, look *Look) {
+	e.sampleNodes(ctx, workload, look, e.Serving)
+	if e.primary == "" && e.findPrimary(look) {
+		e.sampleNodes(ctx, workload, look, xslices.Filter(e.Serving, func(node cluster.Node) bool { return node != e.primary }))
+	}
+	if look.Restart = len(look.Operations); look.Restart == 0 {
+		look.Lack = errors.New("the system supports none of this workload's operations")
+	}
+}
+
+func (e *examiner) sampleNodes(ctx context.Context, workload Sampler, look *Look, nodes []cluster.Node) {
 	patience := map[history.Kind]time.Duration{}
-	for _, node := range e.Serving {
+	for _, node := range nodes {
 		v, turn := &visit{examiner: e, node: node}, e.values.next(workload)
 		samples := workload.Samples(turn)
 		v.sample(ctx, samples, look, patience)
@@ -205,9 +217,6 @@ func (e *examiner) sample(ctx context.Context, workload Sampler, look *Look) {
 			v.sample(ctx, all[len(samples):], look, patience)
 		}
 		v.leave()
-	}
-	if look.Restart = len(look.Operations); look.Restart == 0 {
-		look.Lack = errors.New("the system supports none of this workload's operations")
 	}
 }
 
@@ -280,6 +289,9 @@ type visit struct {
 
 // carryOut carries out the operation, and again within its patience if that can do no harm.
 func (v *visit) carryOut(ctx context.Context, o history.Operation, patience time.Duration) history.Operation {
+	if v.goesToPrimary(&o) {
+		return v.viaPrimary(ctx, o, patience)
+	}
 	until := time.Now().Add(patience)
 	meaning := v.kinds().Of(o.Kind)
 	for pause := load.RetryPause; ; pause *= 2 {

@@ -5,10 +5,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
@@ -184,4 +186,25 @@ func TestUpdatesGoToThePrimary(t *testing.T) {
 			t.Errorf("%s got no reads", node)
 		}
 	}
+}
+
+func TestExaminationSendsUpdatesToThePrimary(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &store{}
+		replyWith(s, func(node cluster.Node, read bool, _ time.Duration) error {
+			if !read && node != "n1" {
+				return errRejected
+			}
+			return nil
+		})
+		found, err := harness.Examine(t.Context(), harness.Trial{Target: s.target(), Nodes: 3, Seed: 1, Dir: t.TempDir()}, []harness.Sampler{workloads.Register{}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, o := range found.Looks[0].Operations {
+			if o.Outcome != history.OK || o.Kind != history.Read && o.Server() != "n1" {
+				t.Errorf("got %+v, want every operation to succeed, and updates at n1", o)
+			}
+		}
+	})
 }

@@ -147,7 +147,7 @@ func (p page) table() {
 				}
 				row := []string{look.Workload, name}
 				for _, node := range p.Serving {
-					row = append(row, ending(part, kind, node))
+					row = append(row, ending(part, kind, node, !p.leaderOnly))
 				}
 				rows = append(rows, row)
 			}
@@ -161,12 +161,15 @@ func kinds(operations []history.Operation) (kinds []history.Kind) {
 	return xslices.Distinct(xslices.Map(operations, func(o history.Operation) history.Kind { return o.Kind }))
 }
 
-// ending is how the worst operation of the kind ended at the node, or how long the slowest took.
-func ending(operations []history.Operation, kind history.Kind, node cluster.Node) string {
+// ending is how the worst operation of the kind ended at the node, or how long the slowest took. If routed is
+// set, it names the node that accepted an update in this one's place.
+func ending(operations []history.Operation, kind history.Kind, node cluster.Node, routed bool) string {
 	var slowest time.Duration
 	for _, o := range operations {
 		switch {
 		case o.Kind != kind || o.Node != node:
+		case o.Outcome == history.OK && routed && o.ServedBy != "":
+			return "via " + o.ServedBy
 		case o.Outcome == history.OK:
 			slowest = max(slowest, o.Complete-o.Invoke)
 		default:
@@ -202,6 +205,9 @@ func (p page) conclude() bool {
 	if p.Leader != "" {
 		oneline.Fprintf(p.out, "leader         %s\n", p.Leader)
 	}
+	if replicas := p.replicas(); len(replicas) > 0 {
+		oneline.Fprintf(p.out, "replicas       %s only serve reads, so a trial sends their updates to %s\n", strings.Join(replicas, ", "), p.onlyServer())
+	}
 	if p.Return > 0 {
 		fmt.Fprintf(p.out, "restart        %s responded %.1f s after being killed and restarted\n", p.Killed, p.Return.Seconds())
 	}
@@ -226,7 +232,7 @@ func (p page) unsupported() (names []string) {
 func (p page) problems() (all []string) {
 	all = xslices.FlatMap(xslices.Filter(p.Looks, func(look harness.Look) bool { return look.Lack == nil }), failures)
 	switch node := p.onlyServer(); {
-	case node == "" || len(all) == 0:
+	case node == "" || len(all) == 0 || len(p.replicas()) > 0:
 	case p.leaderOnly:
 		all = append(all, fmt.Sprintf(`only %s acknowledged updates; an update moves on to the leader only after a definite failure, `+
 			`so a follower's refusal must answer fail, as in answer: '{{if contains "not the leader" .Reply}}fail{{end}}' (in Go, return harness.Definite)`, node))
@@ -248,6 +254,14 @@ func (p page) problems() (all []string) {
 	return all
 }
 
+// replicas returns the nodes whose updates another one accepted in their place.
+func (p page) replicas() []cluster.Node {
+	operations := xslices.FlatMap(p.Looks, func(look harness.Look) []history.Operation { return look.Operations })
+	return xslices.Distinct(xslices.FilterMap(operations, func(o history.Operation) (cluster.Node, bool) {
+		return o.Node, o.ServedBy != "" && !p.leaderOnly
+	}))
+}
+
 // onlyServer returns the node that acknowledged all updates, if there are other nodes.
 func (p page) onlyServer() (server cluster.Node) {
 	for _, look := range p.Looks {
@@ -255,10 +269,14 @@ func (p page) onlyServer() (server cluster.Node) {
 			if o.Outcome != history.OK || !history.Kinds(nil).Of(o.Kind).Updates {
 				continue
 			}
-			if len(p.Serving) == 1 || server != "" && server != o.Node {
+			node := o.Server()
+			if p.leaderOnly {
+				node = o.Node
+			}
+			if len(p.Serving) == 1 || server != "" && server != node {
 				return ""
 			}
-			server = o.Node
+			server = node
 		}
 	}
 	return server
