@@ -315,3 +315,18 @@ func TestComparisonKeepsWhatOnlyTheMeasurementShowed(t *testing.T) {
 		}
 	})
 }
+
+func TestShortFaultsAimAtEveryLeaderOrAtNone(t *testing.T) {
+	t.Parallel()
+	named := comparedStore{routing: forwarded, detection: 500 * time.Millisecond, namesLeader: true}
+	for other, want := range map[routing]bool{leaderOnly: true, forwarded: false} { // only the first shows its leader at every moment
+		for i, o := range compareStores(t, time.Hour, named, comparedStore{routing: other, detection: 500 * time.Millisecond}) {
+			aimed := slices.ContainsFunc(o.Run.Events, func(e history.Event) bool {
+				return e.Type == history.Inject && e.Case == cases.Mixed && strings.HasPrefix(e.Shape, "leader")
+			})
+			if aimed != want {
+				t.Errorf("beside a %s system, the short faults of system %d aim at the leader: %t, want %t", other, i, aimed, want)
+			}
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 )
 
 // aim chooses the victims of a fault, or returns why there are none.
@@ -29,8 +30,12 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 	}
 	if f.timing.Hold > 0 {
 		f.found = p.found
+	} else if f.part == cases.Mixed && p.stage.Leader == nil {
+		f.found = p.onlyWriter()
 	}
 	switch {
+	case (f.shape.Leader || f.shape.Follower) && f.unaimed:
+		f.shape, f.found = f.shape.atRandom(), ""
 	case (f.shape.Leader || f.shape.Follower) && f.found != "":
 		order = f.shape.place(f.found, order)
 	case (f.shape.Leader || f.shape.Follower) && p.stage.Leader == nil:

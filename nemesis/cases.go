@@ -41,6 +41,7 @@ func (s Schedule) holdOf(c caseCard) time.Duration { return cmp.Or(c.length, s.c
 
 // caseCards returns one round of cases, the most important first: the leader cut off, a follower cut off, the leader
 // killed, and the leader under each other family that takes nodes away. It uses only the schedule's own faults.
+// If those are all clock faults, its one case is a wrong clock.
 func (s Schedule) caseCards(nodes []cluster.Node) (round []caseCard) {
 	for _, family := range xslices.Distinct(append([]string{partition.Name, kill.Name}, s.families()...)) {
 		cards := s.disruptions(family, nodes)
@@ -57,6 +58,10 @@ func (s Schedule) caseCards(nodes []cluster.Node) (round []caseCard) {
 				round = append(round, caseCard{card: c, part: cases.Unaimed})
 			}
 		}
+	}
+	if len(s.picks) == 1 && s.picks[0].family == &clock && !s.picks[0].independent() {
+		only := s.picks[0]
+		return []caseCard{{card: card{only.injection, only.shapes[0], only.modes}, part: cases.Clock}}
 	}
 	if s.cases.Turns && len(round) > 0 && round[0].part == cases.Leader {
 		round = append(round, turns(round, nodes)...)
@@ -160,7 +165,7 @@ func (s Schedule) planComparison(stage harness.Stage) ([]fault, []history.Event,
 	add := func(part Schedule, begin time.Duration) error {
 		mixed, impossible, err := part.plan(nodes, roles, max(0, stage.Duration-begin), stage.Rand)
 		for _, f := range mixed {
-			f.begin, f.end, f.part = f.begin+begin, f.end+begin, cases.Mixed
+			f.begin, f.end, f.part, f.unaimed = f.begin+begin, f.end+begin, cases.Mixed, s.cases.Unaimed
 			faults = append(faults, f)
 		}
 		skipped = append(skipped, impossible...)

@@ -149,10 +149,11 @@ type fault struct {
 	counts map[history.Counter]int64 // see Hit.counts
 
 	// These are for the schedule of a comparison.
-	part   string       // a value of history.Event.Case
-	timing cases.Timing // zero unless the fault is a case
-	turn   bool         // see caseCard
-	found  cluster.Node // the leader, if a search has found it
+	part    string       // a value of history.Event.Case
+	timing  cases.Timing // zero unless the fault is a case
+	turn    bool         // see caseCard
+	unaimed bool         // it hits random nodes instead of the leader; see cases.Timing
+	found   cluster.Node // the leader, if a search has found it
 
 	// These are for a fault that holds a connection.
 	write   history.HeldWrite // what it waits for; Bytes is set once that has come

@@ -153,3 +153,14 @@ func await(ctx context.Context, limit time.Duration, done func(waited time.Durat
 	}
 	return waited, false
 }
+
+// onlyWriter returns the one node that accepts updates. If none does at the moment, it returns the last leader that was found.
+func (p *player) onlyWriter() cluster.Node {
+	if p.found == "" || p.stage.Updated == nil {
+		return ""
+	}
+	if writers := p.stage.Updated(writersWindow); len(writers) == 1 {
+		p.found = writers[0]
+	}
+	return p.found
+}

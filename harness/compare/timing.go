@@ -64,6 +64,7 @@ func restore[T comparable](field *T, byDefault, asked T) {
 // withTiming returns the trial with the seed, faults and timing that the experiment has chosen.
 func withTiming(trial harness.Trial, timing spec.Trial) (_ harness.Trial, err error) {
 	trial.Seed, trial.Rate, trial.Timeout = timing.Seed, timing.Rate, timing.Timeout
+	trial.Nodes, trial.Timeouts.Settle = cmp.Or(timing.Nodes, trial.Nodes), cmp.Or(timing.SettleTimeout, trial.Timeouts.Settle)
 	trial.Quiet, trial.Duration, trial.Recovery = timing.Warmup, timing.Duration, timing.Recovery
 	schedule, isSchedule := trial.Nemesis.(nemesis.Schedule)
 	switch {

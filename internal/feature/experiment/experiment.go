@@ -25,8 +25,8 @@ type System struct {
 	Name string
 	// Example is the system's trial. It is never run, and has only the timing that the user has set.
 	Example harness.Trial
-	// Measure and Run run that trial with a seed, faults and timing laid over it, and save the run.
-	Measure, Run func(context.Context, spec.Trial) Outcome
+	// Measure, Run and Clock run that trial with a seed, faults and timing laid over it, and save the run.
+	Measure, Run, Clock func(context.Context, spec.Trial) Outcome
 }
 
 // Options configure [Run].
@@ -44,8 +44,11 @@ type Options struct {
 // A Result is the outcome of a comparison.
 type Result struct {
 	// Outcomes has each system's trials in the order of their seeds. The measuring trial is among them only if
-	// it could not be run, or if it alone violated the claim.
+	// it could not be run, or if it alone violated the claim. So is the clock case, if the user asked for clock
+	// faults and it alone violated the claim.
 	Outcomes [][]Outcome
+	// Clocks has each system's clock case otherwise, which gives figures but no verdict. It is zero if there was none.
+	Clocks []Outcome
 	// Shortened, if not empty, says which seeds the deadline has left out.
 	Shortened string
 }
@@ -53,6 +56,8 @@ type Result struct {
 // Run runs every system with one seed before it takes the next, so that stopping early leaves them comparable. If ctx has a
 // deadline, it plans to finish by then.
 func Run(ctx context.Context, systems []System, options Options) Result {
+	systems = slices.Clone(systems)
+	shareNodes(systems)
 	e := &experiment{Options: options, systems: systems, began: time.Now(), outcomes: make([][]Outcome, len(systems))}
 	for _, system := range systems {
 		e.measurements = append(e.measurements, e.measure(ctx, system))
@@ -62,6 +67,11 @@ func Run(ctx context.Context, systems []System, options Options) Result {
 		oneline.Fprintf(e.Progress, "every system gets %s\n", shared)
 	}
 	result := Result{Outcomes: e.outcomes, Shortened: e.runSeeds(ctx, shared)}
+	failed := slices.ContainsFunc(slices.Concat(e.outcomes...), Outcome.violated)
+	result.Clocks = make([]Outcome, len(systems))
+	if result.Shortened == "" && !(failed && e.StopAtFailure) {
+		result.Clocks = e.runClockCases(ctx, shared)
+	}
 	for i, m := range e.measurements {
 		if m.violated() && !slices.ContainsFunc(e.outcomes[i], Outcome.violated) {
 			result.Outcomes[i] = append(result.Outcomes[i], m.Outcome)

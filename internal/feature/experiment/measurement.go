@@ -3,12 +3,15 @@ package experiment
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
@@ -22,6 +25,8 @@ const (
 	shortRecovery = 100 * time.Millisecond
 	// noFailoverHold limits a measuring fault in a system that has no failover to wait for.
 	noFailoverHold = 300 * time.Millisecond
+	// minSharedNodes is the smallest cluster that can lose a node and keep a majority.
+	minSharedNodes = 3
 	// trialMargin is what a trial in real time may need beyond its measuring trial, for settling and checking.
 	trialMargin = 15 * time.Second
 )
@@ -35,6 +40,8 @@ type measurement struct {
 	gaveUp   string        // why a wait for a failover ended without one
 	// needsTurns means that the system may have a leader, but none was named or found.
 	needsTurns bool
+	// hidden means that its leader cannot be known at every moment: it needs turns, or a search that isolates nodes.
+	hidden bool
 	// A trial takes about overhead, plus cost times its faults phase, in real time.
 	overhead time.Duration
 	cost     float64
@@ -70,7 +77,7 @@ func measuringTrial(t harness.Trial, left time.Duration) spec.Trial {
 		timing.Search = limit
 	}
 	trial := spec.Trial{
-		Nemesis: nemesis.None().Name(), Rate: t.Rate, Timeout: t.Timeout,
+		Nodes: t.Nodes, Nemesis: nemesis.None().Name(), Rate: t.Rate, Timeout: t.Timeout,
 		Warmup: cmp.Or(t.Quiet, target.Defaults.Quiet, shortWarmup), Duration: time.Millisecond, Recovery: shortRecovery,
 	}
 	if schedule, ok := withCases(t, timing); ok {
@@ -89,6 +96,7 @@ func newMeasurement(outcome Outcome, took time.Duration) measurement {
 		return m
 	}
 	manifest, first := m.Run.Manifest, true
+	isolated := slices.ContainsFunc(m.Run.Events, func(e history.Event) bool { return e.Case == cases.Search })
 	var healing time.Duration // of the last fault; a restart can take long
 	for _, e := range m.Run.Events {
 		switch {
@@ -96,6 +104,7 @@ func newMeasurement(outcome Outcome, took time.Duration) measurement {
 		case e.Type == history.Inject && first:
 			first = false
 			m.needsTurns = e.NoLeader && !manifest.NoFailover
+			m.hidden = m.needsTurns || isolated && !e.NoLeader
 			if e.Leader == "" && (!e.NoLeader || m.needsTurns) {
 				m.search = e.Planned
 			}
@@ -130,4 +139,26 @@ func (m measurement) String() string {
 		parts = append(parts, fmt.Sprintf("recovers in %.1f s", m.recovery.Seconds()))
 	}
 	return strings.Join(append(parts, fmt.Sprintf("uses a timeout of %v", m.Run.Manifest.Timeout)), ", ")
+}
+
+// shareNodes gives the systems that leave their size open the one that all others have, if those agree.
+func shareNodes(systems []System) {
+	var sizes []int
+	var open []*harness.Trial
+	for i := range systems {
+		t := &systems[i].Example
+		_, attached := t.World.(cluster.Standing)
+		switch size := cmp.Or(t.Nodes, t.Target.Defaults.Nodes); {
+		case size > 0:
+			sizes = append(sizes, size)
+		case len(t.Target.Roles) == 0 && !attached && !repeatsEarlierRun(*t):
+			open = append(open, t)
+		}
+	}
+	if sizes = xslices.Distinct(sizes); len(sizes) != 1 || sizes[0] < minSharedNodes {
+		return
+	}
+	for _, t := range open {
+		t.Nodes = sizes[0]
+	}
 }

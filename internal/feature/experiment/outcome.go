@@ -18,8 +18,8 @@ type Outcome struct {
 	Result checker.Result
 	// Err says why there is no verdict, or what went wrong after it.
 	Err error
-	// Measuring marks the trial that measured the system.
-	Measuring bool
+	// Measuring marks the trial that measured the system, and Clock that of the clock case.
+	Measuring, Clock bool
 }
 
 // Checked reports whether the trial has a verdict.

@@ -58,6 +58,7 @@ func (p plan) trialFor(t harness.Trial) spec.Trial {
 		p.Recovery = max(p.Recovery, min(bound+2*step, DefaultRecovery))
 	}
 	trial := TimingOf(t).Or(p.Trial)
+	trial.Nodes = t.Nodes
 	if schedule, ok := withCases(t, p.cases); ok {
 		trial.Nemesis = schedule.Name()
 	}
@@ -89,6 +90,7 @@ func newPlan(systems []System, measurements []measurement, available budget) pla
 		p.Warmup, p.Recovery = max(p.Warmup, ran.Quiet), max(p.Recovery, systems[i].Example.Target.Defaults.Recovery)
 		slowest.failover, slowest.recovery = max(slowest.failover, m.failover), max(slowest.recovery, m.recovery)
 		slowest.search, slowest.needsTurns = max(slowest.search, m.search), slowest.needsTurns || m.needsTurns
+		slowest.hidden = slowest.hidden || m.hidden
 	}
 	example := systems[first].Example
 	example.Nodes = len(measurements[first].Run.Manifest.Nodes)
@@ -108,7 +110,7 @@ func newPlan(systems []System, measurements []measurement, available budget) pla
 // them, whereas long detection times hardly vary. A short failover therefore gets the larger margin in proportion.
 func timings(slowest measurement, observation time.Duration) []cases.Timing {
 	failover, recovery := slowest.failover, slowest.recovery
-	ample := cases.Timing{Search: roundUp(slowest.search * 3 / 2), Turns: slowest.needsTurns}
+	ample := cases.Timing{Search: roundUp(slowest.search * 3 / 2), Turns: slowest.needsTurns, Unaimed: slowest.hidden}
 	ample.Hold = roundUp(failover + max(observation, min(2*failover, max(6*time.Second, failover/3))))
 	ample.Rest = roundUp(max(recovery*3/2, ample.Hold/2))
 	tight := ample

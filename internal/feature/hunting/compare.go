@@ -31,8 +31,8 @@ const maxComparedSeeds = 100
 type side struct {
 	*checkCall
 	search *search
-	// totals has the compared trials, and measured the one before them.
-	totals, measured *tally
+	// totals has the compared trials, measured the one before them, and clocked the clock case.
+	totals, measured, clocked *tally
 }
 
 // Compare runs the same trials against each target. The targets must have distinct names and the same Defaults.
@@ -130,11 +130,15 @@ func (s *side) forExperiment(ctx context.Context, shared spec.Trial, dir string)
 	}
 	s.search.options.Dir = dir
 	s.totals, s.measured = tallyIn(dir), tallyIn(filepath.Join(dir, experiment.MeasurementsDir))
+	s.clocked = tallyIn(filepath.Join(dir, experiment.ClocksDir))
 	example, err := s.options.Catalog.Apply(ctx, shared, s.trial)
 	return experiment.System{
 		Name: name, Example: example,
 		Measure: func(ctx context.Context, t spec.Trial) experiment.Outcome {
 			return s.runTrial(ctx, t.Or(shared), s.measured)
+		},
+		Clock: func(ctx context.Context, t spec.Trial) experiment.Outcome {
+			return s.runTrial(ctx, t.Or(shared), s.clocked)
 		},
 		Run: func(ctx context.Context, t spec.Trial) experiment.Outcome {
 			return s.runTrial(ctx, t.Or(shared), s.totals)
@@ -184,6 +188,10 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, outcome 
 		if slices.ContainsFunc(outcome.Outcomes[i], func(o experiment.Outcome) bool { return o.Measuring }) {
 			results[i] = s.measured.result()
 			runs = append(runs, results[i].saved...)
+		}
+		runs = append(runs, s.clocked.saved...)
+		if slices.ContainsFunc(outcome.Outcomes[i], func(o experiment.Outcome) bool { return o.Clock }) {
+			results[i] = s.clocked.result()
 		}
 		results[i].Interrupted = ctx.Err() != nil
 		s.search.examine(ctx, results[i].Findings)

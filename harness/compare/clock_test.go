@@ -1,0 +1,74 @@
+package compare_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/harness/compare"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/targets/lww"
+	"github.com/rashomon-io/rashomon/workloads"
+)
+
+func compareUnder(t *testing.T, faults string, targets ...harness.Target) (*compare.Result, string) {
+	t.Helper()
+	schedule, err := nemesis.Parse(faults, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	trial := func() harness.Trial {
+		return harness.Trial{World: sim.World(), Workload: workloads.Register{}, Nemesis: schedule, Rate: 100}
+	}
+	result, err := compare.Run(t.Context(), compare.Targets(trial, targets...), compare.Options{Seed: 1, Dir: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var text strings.Builder
+	reports.ComparisonSummary(&text, result.Comparison)
+	return result, strings.Join(strings.Fields(text.String()), " ")
+}
+
+func smallLWW() harness.Target {
+	target := lww.Target()
+	target.Defaults.Nodes = 3
+	return target
+}
+
+// Only a wrong clock makes this store lose a write to an earlier one.
+func TestClockCaseCountsOnlyIfRequested(t *testing.T) {
+	strict := smallLWW()
+	strict.Claim = history.Claim{Expect: []string{"stale read", "disorder"}, Guarantees: []string{history.Converges}, Forbid: []string{"lost commit"}}
+	strict.Lacks = []history.Kind{history.CompareAndSet}
+
+	result, text := compareUnder(t, spec.DefaultNemesis, strict)
+	cases := result.Comparison.Systems[0].Cases
+	i := slices.IndexFunc(cases, func(c reports.Case) bool { return c.Family == history.FamilyClock.Name })
+	if i < 0 || cases[i].Lost.Certain == 0 || result.AsClaimed != checker.AsClaimed || !strings.Contains(text, "add clock to the faults") {
+		t.Errorf("by default, want a pass and a clock case with losses; got %s", text)
+	}
+	if result, text = compareUnder(t, "partition,clock", strict); result.AsClaimed != checker.NotAsClaimed {
+		t.Errorf("with clock faults, want a broken claim; got %s", text)
+	}
+	if _, text = compareUnder(t, "partition", strict); strings.Contains(text, "one clock wrong") || !strings.Contains(text, "a wrong clock") {
+		t.Errorf("with other faults, want the clock among what was not tested; got %s", text)
+	}
+}
+
+func TestSystemsShareTheirSize(t *testing.T) {
+	open, large := lww.Target(), lww.Target()
+	open.Name, open.Defaults.Nodes = "open", 0
+	large.Name, large.Defaults.Nodes = "large", 4
+	if result, text := compareUnder(t, "partition", open, smallLWW()); result.Comparison.Systems[0].Nodes != 3 || result.Comparison.Systems[1].Nodes != 3 {
+		t.Errorf("want three nodes each; got %s", text)
+	}
+	if _, text := compareUnder(t, "partition", large, smallLWW()); !strings.Contains(text, "the clusters differ in size") {
+		t.Errorf("want a warning; got %s", text)
+	}
+}
