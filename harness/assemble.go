@@ -61,6 +61,9 @@ func (r *run) assemble() {
 // assembleLoad creates the load and the components that follow it.
 func (r *run) assembleLoad(sessions []*load.Session) {
 	r.pacer = &faultPacer{trial: r.Trial, plannedQuiet: r.Quiet}
+	if r.Timeouts.Failover == 0 {
+		r.pacer.recoveryTimeout = r.recoveryTimeout
+	}
 	config := load.Config{
 		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate, Secrets: r.secrets,
 		Calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),

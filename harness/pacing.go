@@ -16,11 +16,12 @@ import (
 
 // A faultPacer passes events to package pacing, which makes the decisions, and acts on them.
 type faultPacer struct {
-	trial        *Trial
-	load         *load.Load
-	plannedQuiet time.Duration                // before the warm-up
-	leaders      *leaderQuery                 // nil if the system has no leader
-	current      atomic.Pointer[pacing.Pacer] // nil before the faults phase
+	trial           *Trial
+	load            *load.Load
+	plannedQuiet    time.Duration                // before the warm-up
+	recoveryTimeout func() time.Duration         // nil if the user has limited the waits
+	leaders         *leaderQuery                 // nil if the system has no leader
+	current         atomic.Pointer[pacing.Pacer] // nil before the faults phase
 }
 
 // minLeaderPoll is the shortest pause between two queries for a new leader.
@@ -32,7 +33,7 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery) {
 	pacer := pacing.New(pacing.Config{
 		Began: began, Extends: p.trial.automatic.duration, Allowance: p.trial.Duration - DefaultDuration,
 		Limit: p.trial.failoverTimeout(), LimitText: p.trial.describeTimeout("Failover", p.trial.failoverTimeout()),
-		Timeout: p.trial.Timeout, Waits: p.trial.Waits, Kinds: p.trial.kinds(),
+		Recovery: p.recoveryTimeout, Timeout: p.trial.Timeout, Waits: p.trial.Waits, Kinds: p.trial.kinds(),
 		HasLeader: p.leaders != nil, NoFailover: p.trial.Target.NoFailover,
 		Cuts: slices.Contains(p.trial.needs(), cluster.CutFault), Observe: !p.trial.isVirtual(),
 	})

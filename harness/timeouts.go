@@ -103,6 +103,7 @@ func (t Trial) Longest() time.Duration {
 	longest := 2*start + pacing.MaxWarmUp + t.Quiet + duration + t.Recovery + maxFinalTimeout
 	longest += pacing.MaxWaits*t.failoverTimeout() + maxSettleTimeouts*t.settleTimeout() + cmp.Or(t.Timeouts.Recovery, max(startupFactor*start, recoveryAttempts*t.Timeout)) + t.Timeouts.Membership
 	longest += 2*(t.outlasted(guarantee.CalmForBound)+t.outlasted(guarantee.OldUpdates)+t.outlasted(guarantee.FaultsApart)+t.outlasted(guarantee.LongFault)) + retryTimeout
+	longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) // for one wait between the faults
 	if t.restartsAtEnd() {
 		longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) + (maxSettleTimeouts+1)*t.settleTimeout()
 	}

@@ -45,6 +45,9 @@ type Config struct {
 	// Limit is the failover timeout, which limits each wait, and LimitText names it in messages.
 	Limit     time.Duration
 	LimitText string
+	// Recovery, if not nil, returns the recovery timeout. One wait for a system that serves nothing then outlasts that,
+	// so that the next fault cannot hide the outage.
+	Recovery func() time.Duration
 	// Timeout is that of a client call.
 	Timeout time.Duration
 	// Waits, if not nil, are the only waits, whatever the system does.
@@ -75,6 +78,7 @@ type Pacer struct {
 	degraded       bool          // a wait for all nodes to serve has reached its limit
 	unserved       time.Duration // the heal after which a wait for service last reached its limit
 	unservedReason string
+	outlasted      bool // a wait for service has outlasted the recovery timeout
 
 	adapting bool
 	load     float64 // of the last decision

@@ -232,6 +232,20 @@ func TestScripts(t *testing.T) {
 				5: waited 5 s for service
 				5: kill lasted 1 s`,
 		},
+		"one wait outlasts the recovery timeout": {
+			config: Config{NoFailover: true, Recovery: func() time.Duration { return time.Minute }},
+			script: []step{
+				{family: "kill", victim: "n1", restart: 90 * s}, {family: "kill", victim: "n1", commits: available},
+				{family: "kill", victim: "n1"}, {family: "kill", victim: "n1", restart: 90 * s}, {family: "kill", victim: "n1"},
+			},
+			want: `1: kill lasted 1 s
+				2: waited 74 s for service no service within the recovery timeout
+				2: kill lasted 1 s
+				3: kill lasted 1 s
+				4: kill lasted 1 s
+				5: waited 45 s for service no service within the limit
+				5: kill lasted 1 s`,
+		},
 		"a fixed duration reserves time for a partition": {
 			config: Config{Allowance: 20 * s, Cuts: true}, leaders: one,
 			script: []step{{family: "kill", victim: "n1"}, {family: "partition", victim: "n1", elects: 8 * s, commits: 8 * s}},

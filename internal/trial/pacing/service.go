@@ -13,6 +13,8 @@ const (
 	// within these bounds, before the next fault.
 	minService = 250 * time.Millisecond
 	maxService = 3 * time.Second
+	// recoveryMargin is by how much a wait outlasts the recovery timeout, which begins only when restarted nodes listen.
+	recoveryMargin = 15 * time.Second
 	// Every hurriedFault-th fault does not wait for service, so that some faults hit a recovering system.
 	hurriedFault = 3
 	// A family is expected to hit a leader within its first earlyFaults faults, if it ever does.
@@ -50,7 +52,7 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 	if p.served < p.unserved { // nothing has been served since the last wait gave up
 		w.limit, w.reason = 0, p.unservedReason
 	}
-	stopped, resumed := p.served, time.Duration(0)
+	stopped, resumed, extended := p.served, time.Duration(0), false
 	w.end = func() time.Duration {
 		if resumed == 0 {
 			return history.Never
@@ -61,6 +63,9 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 		if resumed == 0 && serves(recovered) {
 			resumed = now
 		}
+		if !extended && now >= w.began+w.limit && p.served <= p.healed {
+			extended = p.outlastRecovery(w)
+		}
 		return now >= w.end()
 	}
 	w.quiet = func() bool { return resumed == 0 }
@@ -68,6 +73,20 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 	w.expired = func() {
 		p.degraded = p.degraded || everyNode
 		p.unserved, p.unservedReason = p.healed, w.reason
+		p.outlasted = p.outlasted || extended
 	}
 	return w
+}
+
+// outlastRecovery extends a long wait in which nothing has been served, and reports whether it did.
+func (p *Pacer) outlastRecovery(w *wait) bool {
+	if p.config.Recovery == nil || !p.config.Extends || !p.updates || p.outlasted || w.limit < p.config.Limit/2 {
+		return false
+	}
+	limit := p.healed + p.config.Recovery() + recoveryMargin - w.began
+	if limit <= w.limit {
+		return false
+	}
+	w.limit, w.reason = limit, "no service within the recovery timeout"
+	return true
 }
