@@ -29,6 +29,8 @@ const (
 	// unobserved is the state of a node that has not been asked since it last served, so it may still serve.
 	unobserved
 	up
+	// allDown is a state of a whole group, which overrides those of its nodes.
+	allDown
 )
 
 // A period is a time in which a node has one state. The node is unasked between its periods.

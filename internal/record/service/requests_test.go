@@ -40,3 +40,30 @@ func TestASideServesWhileAnExistingSessionDoes(t *testing.T) {
 		t.Errorf("served reads for %v, want %v", up, expires)
 	}
 }
+
+func TestARarelyAskedNodeDoesNotHideAnOutageOfUpdates(t *testing.T) {
+	const step = 20 * time.Millisecond
+	outage := Span{From: 2 * time.Second, To: 2400 * time.Millisecond}
+	for updatesGoOn, want := range map[bool]time.Duration{false: outage.Length(), true: 0} {
+		var run history.Run
+		ask := func(node string, kind history.Kind, at time.Duration, served bool) {
+			o := history.Operation{Node: node, Kind: kind, Invoke: at, Complete: at + 1, Outcome: history.OK}
+			if !served {
+				o.Outcome, o.Error = history.Fail, "no leader"
+			}
+			run.History.Operations = append(run.History.Operations, o)
+		}
+		for at := time.Duration(0); at < 4*time.Second; at += step {
+			served := !outage.Contains(at)
+			ask("n1", history.Read, at, served)
+			ask("n2", history.Read, at, served)
+			ask("n1", history.Write, at, served)
+			if served || updatesGoOn {
+				ask("n2", history.Write, at, true)
+			}
+		}
+		if got := Of(&run).Timeline(serving.Updates, []string{"n1", "n2"}, Span{To: 4 * time.Second}).Down(); (got - want).Abs() > 2*step {
+			t.Errorf("if updates go on at n2 (%t), they were out for %v, want %v", updatesGoOn, got, want)
+		}
+	}
+}

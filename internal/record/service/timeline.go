@@ -78,11 +78,18 @@ func (r *Record) Timeline(class serving.Class, nodes []string, span Span) Timeli
 			}
 		}
 	}
+	if class == serving.Updates {
+		for _, stop := range r.standstills(nodes, span) {
+			changes = append(changes, change{stop.From, allDown, 1}, change{stop.To, allDown, -1})
+		}
+	}
 	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Compare(a.at, b.at) })
 	t, since := Timeline{Span: span}, span.From
-	var nodesIn [up + 1]int
+	var nodesIn [allDown + 1]int
 	for _, c := range append(changes, change{at: span.To}) {
 		switch part := (Span{since, c.at}); {
+		case nodesIn[allDown] > 0:
+			t.Outages = extend(t.Outages, part)
 		case nodesIn[up] > 0:
 		case nodesIn[unobserved] == 0 && nodesIn[down] > 0:
 			t.Outages = extend(t.Outages, part)
@@ -99,4 +106,28 @@ func (r *Record) Timeline(class serving.Class, nodes []string, span Span) Timeli
 		return Timeline{}
 	}
 	return t
+}
+
+// standstills returns the outages of reads in which updates failed too, and none was answered. A node that was asked
+// for no update in that time is then not assumed to have served them.
+func (r *Record) standstills(nodes []string, span Span) (found []Span) {
+	for _, outage := range r.Timeline(serving.Reads, nodes, span).Outages {
+		stop, middle, failed := outage, outage.From+outage.Length()/2, false
+		for _, s := range r.seriesOf(serving.Updates, nodes) {
+			for _, q := range invoked(s.requests, Span{outage.From - r.run.Manifest.Timeout, outage.To}) {
+				switch {
+				case !q.served():
+					failed = failed || outage.Contains(q.From)
+				case q.To < middle:
+					stop.From = max(stop.From, q.To)
+				default:
+					stop.To = min(stop.To, q.To)
+				}
+			}
+		}
+		if failed && stop.Length() >= Noticeable && 4*stop.Length() >= 3*outage.Length() {
+			found = append(found, stop)
+		}
+	}
+	return found
 }
