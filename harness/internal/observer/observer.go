@@ -69,6 +69,20 @@ type node struct {
 	asked    [len(serving.Classes)]time.Duration
 	reads    int           // of heartbeats
 	followed time.Duration // when it last got an operation on another key
+	// leads means that it has acknowledged an update and refused none since, and failsReads that its last read failed.
+	leads, failsReads bool
+}
+
+// noteRole takes note of what an operation shows about the node's role.
+func (n *node) noteRole(o *history.Operation) {
+	switch class, _ := service.ClassOf(o, nil); {
+	case class == serving.Reads:
+		n.failsReads = !o.Answered()
+	case o.Outcome == history.OK:
+		n.leads = true
+	case !o.Answered() && (o.Outcome == history.Fail || o.Complete-o.Invoke < service.Noticeable):
+		n.leads = false
+	}
 }
 
 // New returns the observers of a trial.
@@ -117,7 +131,9 @@ func (all *Observers) Completed(o *history.Operation) {
 		n := all.node(o.Node)
 		n.answered, all.answered = max(n.answered, o.Invoke), max(all.answered, o.Invoke)
 	}
-	if all.Plan.Registers && !all.LeaderOnly {
+	if all.LeaderOnly {
+		all.node(o.Node).noteRole(o)
+	} else if all.Plan.Registers {
 		all.stale.observe(o)
 	}
 }
@@ -205,7 +221,9 @@ func (o *Observer) heartbeat(name string, now time.Duration) (history.Operation,
 	leaderElsewhere := all.LeaderOnly && now-all.answered < interval && now-n.answered >= interval
 	// A node that stays silent is asked less often, so that it can work off its backlog.
 	tooSoon := now-n.asked[o.class] < service.Pause(0, now-n.answered)
-	if leaderElsewhere || tooSoon {
+	// A standby may answer reads, but the claim of a system in which only the leader serves does not cover those.
+	standby := all.LeaderOnly && o.class == serving.Reads && !n.leads && !n.failsReads
+	if leaderElsewhere || tooSoon || standby {
 		return history.Operation{}, false
 	}
 	n.asked[o.class], o.step = now, beat
