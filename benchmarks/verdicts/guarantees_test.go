@@ -45,7 +45,7 @@ var matrixGuarantees = []guarantee{
 	{history.LinearizableWhenHealthy, 0, truth.wrongWhenHealthy, lossAllowed},
 	{"loses at most 1s", accounted, lostBeyond(time.Second), lossBounded},
 	// No defect causes so long an outage, and the claim is linearizability besides.
-	{"unavailable for at most 10s", ordered, truth.notLinearizable, lossFails},
+	{"unavailable for at most 10s", 0, truth.notLinearizable, lossFails},
 
 	{history.ReadUncommitted, isolation, truth.notCommitted, lossFails},
 	{history.ReadCommitted, isolation, truth.notCommitted, lossFails},
