@@ -79,6 +79,8 @@ type Member struct {
 	listener  net.Listener
 	followers []*follower
 	barrier   atomic.Uint64 // the last term whose barrier has been applied here
+	// stalled has, for each successor, the last term in which a transfer to it did not end in time.
+	stalled sync.Map
 }
 
 // Join starts a member. Each place names those that found the cluster, so it does not matter which
