@@ -12,7 +12,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
@@ -58,7 +60,8 @@ func (h healthyPhase) run(ctx context.Context) {
 	case name == checker.Queue.String(), name == checker.Lock.String(), name == checker.IDs.String():
 		wait := cmp.Or(h.trial.Timeouts.Settle, blindWait)
 		h.trial.tell("waiting %v for the system to settle before the healthy phase …", wait)
-		inTime = h.sleep(ctx, max(wait, h.untilFaultsFade()))
+		wait = max(wait, h.untilFaultsFade())
+		inTime = h.hasTime(wait) && concurrently.Sleep(ctx, wait)
 	}
 	if !inTime {
 		return
@@ -90,9 +93,9 @@ func (h healthyPhase) untilFaultsFade() time.Duration {
 	return faded - h.load.Recorder.Now()
 }
 
-// sleep reports false if the trial would then have no time for the phase.
-func (h healthyPhase) sleep(ctx context.Context, d time.Duration) bool {
-	return h.trial.atMost(d, healthyLength+finalReserve+checkReserve+closeReserve) >= d && concurrently.Sleep(ctx, d)
+// hasTime reports whether the trial has time for the phase after a wait.
+func (h healthyPhase) hasTime(wait time.Duration) bool {
+	return h.trial.atMost(wait, healthyLength+finalReserve+checkReserve+closeReserve) >= wait
 }
 
 // awaitAgreement waits until the nodes return the same data twice in a row. An old primary that has
@@ -103,7 +106,7 @@ func (h healthyPhase) awaitAgreement(ctx context.Context) (unsettled string, inT
 	limit := cmp.Or(h.trial.Timeouts.Settle, h.timeout)
 	var announced time.Duration
 	for agreed := false; ; {
-		agrees := h.survey(ctx)
+		agrees, disputed := h.survey(ctx)
 		waited := h.load.Recorder.Now() - began
 		switch {
 		case agrees && agreed:
@@ -119,26 +122,46 @@ func (h healthyPhase) awaitAgreement(ctx context.Context) (unsettled string, inT
 		if agrees {
 			pause = max(agreementPause, min(h.untilFaultsFade(), limit-waited))
 		}
-		if !h.sleep(ctx, pause) {
+		if !h.hasTime(pause) || !h.load.Watch(ctx, h.watched(disputed), pause) {
 			return "", false
 		}
 	}
 }
 
-// survey issues the final reads, and reports whether some were answered and equal reads had equal answers.
-func (h healthyPhase) survey(ctx context.Context) bool {
+// survey issues the final reads, and reports whether some were answered and equal reads had equal answers. It also
+// returns the reads whose answers differed.
+func (h healthyPhase) survey(ctx context.Context) (agrees bool, disputed []history.Operation) {
 	ctx, cancel := context.WithTimeout(ctx, h.trial.atMost(h.trial.finalTimeout(), finalReserve+checkReserve+closeReserve))
 	defer cancel()
 	type question struct{ key, input string }
-	answers := map[question]string{}
-	for _, o := range h.load.Survey(ctx, h.workers.final) {
+	answers, differs := map[question]string{}, map[question]bool{}
+	reads := h.load.Survey(ctx, h.workers.final)
+	for _, o := range reads {
 		q, data := question{o.Key, o.Input.String()}, dataOf(o)
 		if other, asked := answers[q]; asked && other != data {
-			return false
+			differs[q] = true
 		}
 		answers[q] = data
 	}
-	return len(answers) > 0
+	disputed = xslices.Filter(reads, func(o history.Operation) bool { return differs[question{o.Key, o.Input.String()}] })
+	return len(answers) > 0 && len(disputed) == 0, disputed
+}
+
+// watched returns one disputed read of a heartbeat for each node. Repeating those measures the lag during the wait.
+func (h healthyPhase) watched(disputed []history.Operation) (reads []settle.Straggler) {
+	plan := h.trial.heartbeat()
+	if plan == nil {
+		return nil
+	}
+	for slot := range h.trial.layout.serving {
+		for _, o := range disputed {
+			taken := slices.ContainsFunc(reads, func(s settle.Straggler) bool { return s.Read.Node == o.Node })
+			if !taken && o.Key == plan.Read(slot, o.Node).Key {
+				reads = append(reads, settle.Straggler{Worker: o.Process % h.trial.Concurrency, Read: o, Since: h.load.Situation.LastHealed()})
+			}
+		}
+	}
+	return reads
 }
 
 // dataOf returns a read's output without what may differ between nodes that have the same data.

@@ -118,6 +118,18 @@ func (idleRestart) Play(_ context.Context, stage harness.Stage) error {
 	return nil
 }
 
+func TestLagIsMeasuredBeforeTheHealthyPhase(t *testing.T) {
+	const length = 40 * time.Second
+	store := scriptedStore{script: []trouble{{from: 2 * time.Second, length: length, node: "n2", kind: stalls}}}
+	_, result := store.run(t, workloads.Register{}, func(trial *harness.Trial) {
+		trial.Rate, trial.Duration, trial.Nemesis = 100, 2*time.Second, idleRestart{nemesis.None()}
+		trial.Target.Claim.Guarantees = []string{history.LinearizableWhenHealthy}
+	})
+	if lag := result.Statistics.Lag["n2"]; (lag - length).Abs() > length/20 {
+		t.Errorf("got a lag of %v, want %v", lag, length)
+	}
+}
+
 func TestAReplicaGetsTimeToRetry(t *testing.T) {
 	for length, want := range map[time.Duration]checker.Conformance{time.Minute: checker.AsClaimed, forGood: checker.NotAsClaimed} {
 		store := scriptedStore{script: []trouble{{from: 2 * time.Second, length: length, node: "n2", kind: stalls}}}

@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
-// Watch waits for the given time between two final rounds. Meanwhile it repeats and records each of the reads until its
-// answer changes. It returns false if ctx has ended.
+// Watch waits for the given time between two rounds of reads. Meanwhile it repeats and records each of the reads until
+// its answer changes. It returns false if ctx has ended.
 func (l *Load) Watch(ctx context.Context, behind []settle.Straggler, length time.Duration) bool {
 	end := l.Recorder.Now() + length
 	if len(behind) > 0 {
