@@ -85,7 +85,7 @@ func (s *System) withoutClockCase(runs []view.Cleaned) []view.Cleaned {
 		case entry.Result.AsClaimed != checker.NotAsClaimed:
 		case named:
 			others = append(others, entry)
-		default:
+		case !slices.ContainsFunc(others, func(o view.Cleaned) bool { return o.Result.AsClaimed == checker.NotAsClaimed }):
 			s.clockNote = fmt.Sprintf("with a wrong clock, %s broke its claim (%s); add clock to the faults to make that count",
 				entry.Name(), view.Clean(view.Foremost(names, ", "), 200))
 		}
