@@ -72,3 +72,26 @@ func TestSystemsShareTheirSize(t *testing.T) {
 		t.Errorf("want a warning; got %s", text)
 	}
 }
+
+func TestNamedSystemsShareTheirSize(t *testing.T) {
+	catalog := spec.Catalog{Target: func(name string) (harness.Target, error) {
+		target := lww.Target()
+		target.Name, target.Defaults.Nodes = name, map[string]int{"small": 3}[name]
+		return target, nil
+	}}
+	for asked, want := range map[int]int{0: 3, 4: 4} {
+		systems, err := compare.Specs(t.Context(), catalog, spec.Trial{World: "sim", Nemesis: "partition", Rate: 100, Nodes: asked}, nil, "open", "small")
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, err := compare.Run(t.Context(), systems, compare.Options{Seed: 1, Dir: t.TempDir()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, system := range result.Comparison.Systems {
+			if system.Nodes != want {
+				t.Errorf("with %d nodes asked for, %s had %d, want %d", asked, system.Name, system.Nodes, want)
+			}
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/experiment"
@@ -26,6 +27,9 @@ func (s System) forExperiment(ctx context.Context, number int, options Options) 
 	example, err := s.openTrial(options.Seed)
 	if err == nil {
 		system.Name, system.Example = example.Target.String(), example
+		if s.leavesSizeOpen(example) {
+			system.Example.Nodes = 0
+		}
 	}
 	if err == nil && options.Workers && s.described != nil && worker.IsVirtual(example.World) {
 		r.workers = &trials.Workers{Virtual: true, Limit: worker.Limit(example)}
@@ -46,6 +50,18 @@ func (s System) forExperiment(ctx context.Context, number int, options Options) 
 	system.Clock = in(filepath.Join(options.Dir, experiment.ClocksDir), false)
 	system.Run = in(options.Dir, options.Repeat > 1)
 	return system
+}
+
+// leavesSizeOpen reports whether the trial's number of nodes is only the catalog's default.
+func (s System) leavesSizeOpen(trial harness.Trial) bool {
+	target := trial.Target
+	return s.described != nil && s.described.Nodes == 0 && s.described.Replay == "" &&
+		target.Defaults.Nodes == 0 && len(target.Services.Names) == 0 && len(target.Roles) == 0 && !isAttached(trial)
+}
+
+func isAttached(trial harness.Trial) bool {
+	_, attached := trial.World.(cluster.Standing)
+	return attached
 }
 
 // run runs one trial, and leaves it in dir.
