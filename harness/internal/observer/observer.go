@@ -131,10 +131,24 @@ func (all *Observers) Completed(o *history.Operation) {
 		n := all.node(o.Node)
 		n.answered, all.answered = max(n.answered, o.Invoke), max(all.answered, o.Invoke)
 	}
+	if worker >= all.First() && o.Outcome != history.Fail && history.Kinds(nil).OfOperation(o).Updates {
+		all.noteTried(worker%all.Slots, o)
+	}
 	if all.LeaderOnly {
 		all.node(o.Node).noteRole(o)
 	} else if all.Plan.Registers {
 		all.stale.observe(o)
+	}
+}
+
+// noteTried takes note of an update by an observer of the slot. Among registers, it may have returned to another slot's key.
+func (all *Observers) noteTried(own int, update *history.Operation) {
+	if !all.Plan.Registers {
+		all.tried[own] = true
+		return
+	}
+	for slot, tried := range all.tried {
+		all.tried[slot] = tried || all.Plan.Read(slot, update.Node).Key == update.Key
 	}
 }
 
@@ -282,7 +296,6 @@ func (o *Observer) followUp(name string, now time.Duration, previous *history.Op
 func (all *Observers) noteUpdate(slot int, update *history.Operation) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	all.tried[slot] = all.tried[slot] || update.Outcome != history.Fail
 	if update.Outcome != history.OK {
 		return
 	}

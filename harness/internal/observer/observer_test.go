@@ -39,3 +39,15 @@ func TestOnlyALeaderIsReadIfOnlyItServes(t *testing.T) {
 		}
 	}
 }
+
+func TestAHeartbeatIsReadBackWhoeverHasWrittenIt(t *testing.T) {
+	read := func(slot int, _ string) history.Operation {
+		return history.Operation{Kind: history.Read, Key: []string{"a", "b", "c"}[slot]}
+	}
+	all := New(Config{Plan: &heartbeat.Plan{Read: read, OwnKeys: true, Registers: true}, Workers: 24, Slots: 3, PerSlot: 4})
+	all.Completed(&history.Operation{Process: all.First(), Kind: history.Write, Key: "a", Outcome: history.Fail, Error: "refused"})
+	all.Completed(&history.Operation{Process: all.First(), Kind: history.Write, Key: "c", Input: history.Ints(1), Outcome: history.OK})
+	if got := all.FinalReads("n1"); len(got) != 1 || got[0].Key != "c" {
+		t.Errorf("got the final reads %v, want one of c", got)
+	}
+}
