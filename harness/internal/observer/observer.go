@@ -60,6 +60,7 @@ type Observers struct {
 	beats    []history.Operation // by slot: the last acknowledged update of its heartbeat
 	nodes    map[string]*node
 	answered time.Duration // the last invocation that any node has answered
+	began    bool          // whether any has been answered
 	stale    staleKeys
 }
 
@@ -130,6 +131,7 @@ func (all *Observers) Completed(o *history.Operation) {
 	if o.Answered() {
 		n := all.node(o.Node)
 		n.answered, all.answered = max(n.answered, o.Invoke), max(all.answered, o.Invoke)
+		all.began = true
 	}
 	if worker >= all.First() && o.Outcome != history.Fail && history.Kinds(nil).OfOperation(o).Updates {
 		all.noteTried(worker%all.Slots, o)
@@ -237,7 +239,8 @@ func (o *Observer) heartbeat(name string, now time.Duration) (history.Operation,
 	tooSoon := now-n.asked[o.class] < service.Pause(0, now-n.answered)
 	// A standby may answer reads, but the claim of a system in which only the leader serves does not cover those.
 	standby := all.LeaderOnly && o.class == serving.Reads && !n.leads && !n.failsReads
-	if leaderElsewhere || tooSoon || standby {
+	// Until the first answer there is nothing to measure, and more requests could keep a slow system from giving one.
+	if leaderElsewhere || tooSoon || standby || !all.began {
 		return history.Operation{}, false
 	}
 	n.asked[o.class], o.step = now, beat
