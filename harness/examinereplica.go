@@ -47,7 +47,7 @@ func (v *visit) goesToPrimary(o *history.Operation) bool {
 	return v.primary != "" && v.node != v.primary && v.server == "" && v.heartbeat() != nil && v.kinds().OfOperation(o).Updates
 }
 
-// viaPrimary carries out a replica's update at the primary, which becomes its ServedBy.
+// viaPrimary sends a replica's update to the primary, which becomes its ServedBy.
 func (v *visit) viaPrimary(ctx context.Context, o history.Operation, patience time.Duration) history.Operation {
 	other := &visit{examiner: v.examiner, node: v.node, server: v.primary}
 	defer other.leave()

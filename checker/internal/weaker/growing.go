@@ -146,26 +146,31 @@ func dependenciesOf(ctx context.Context, o *account.Object, fromReads bool) depe
 			d.adds[u.Value] = u
 		}
 	}
-	type sighting struct {
-		process int
-		element int64
-	}
-	soFar, known := map[int][]dependency{}, map[sighting]bool{}
-	depend := func(process int, element int64, in *account.Read) {
-		if add := d.adds[element]; add != nil && !known[sighting{process, element}] {
-			known[sighting{process, element}] = true
-			soFar[process] = append(soFar[process], dependency{add, in})
+	soFar, known := map[int][]dependency{}, map[int]map[int64]bool{}
+	depend := func(process int, in *account.Read, elements ...int64) {
+		if known[process] == nil {
+			known[process] = map[int64]bool{}
+		}
+		seen := known[process]
+		for _, element := range elements {
+			if seen[element] {
+				continue
+			}
+			seen[element] = true
+			if add := d.adds[element]; add != nil {
+				soFar[process] = append(soFar[process], dependency{add, in})
+			}
 		}
 	}
 	inOrder(ctx, o, func(u *account.Update) {
 		d.before[u.Op] = soFar[u.Op.Process]
 		if !fromReads {
-			depend(u.Op.Process, u.Value, nil)
+			depend(u.Op.Process, nil, u.Value)
 		}
 	}, func(r *account.Read) {
 		d.before[r.Op] = soFar[r.Op.Process]
-		for i := 0; fromReads && i < len(r.Values); i++ {
-			depend(r.Op.Process, r.Values[i], r)
+		if fromReads {
+			depend(r.Op.Process, r, r.Values...)
 		}
 	})
 	return d

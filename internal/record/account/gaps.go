@@ -2,6 +2,7 @@ package account
 
 import (
 	"maps"
+	"math/bits"
 	"slices"
 	"time"
 
@@ -82,10 +83,29 @@ func (r *Read) missingElements(deadline time.Duration) []*Update {
 	})
 }
 
+// sorted returns the distinct values in ascending order. Elements are usually close together, and a table of those that
+// are present is then much faster than comparing them.
 func (r *Read) sorted() []int64 {
-	sorted := slices.Clone(r.Values)
-	slices.Sort(sorted)
-	return slices.Compact(sorted)
+	const wordBits = 64
+	if len(r.Values) == 0 {
+		return nil
+	}
+	least := slices.Min(r.Values)
+	words := uint64(slices.Max(r.Values)-least)/wordBits + 1
+	if words > uint64(len(r.Values)) {
+		return slices.Compact(slices.Sorted(slices.Values(r.Values)))
+	}
+	present := make([]uint64, words)
+	for _, value := range r.Values {
+		present[(value-least)/wordBits] |= 1 << ((value - least) % wordBits)
+	}
+	sorted := make([]int64, 0, len(r.Values))
+	for i, word := range present {
+		for ; word != 0; word &= word - 1 {
+			sorted = append(sorted, least+int64(i*wordBits+bits.TrailingZeros64(word)))
+		}
+	}
+	return sorted
 }
 
 // undelivered returns the acknowledged elements of a queue that nobody is known to have taken.
