@@ -275,7 +275,8 @@ type Program struct {
 	// Package is a Go main package to build and run in place of Path: a directory such as
 	// "./cmd/store", an import path in the current module's requirements, or a path with a version
 	// such as "github.com/nats-io/nats-server/v2@v2.12.1". It is built with its own module's go.mod.
-	// In the simulation, each start is a separate, deterministic process. Worlds of containers refuse it.
+	// In the simulation, each start is a separate, deterministic process. The docker world builds it without cgo,
+	// and runs it in an otherwise empty container. The kubernetes world refuses it.
 	Package string
 	// BuildFlags are passed to go build for Package, such as "-tags=debug". If they start with
 	// "-C", DIR, then Package is resolved in DIR instead of the working directory.
@@ -451,8 +452,8 @@ func (p Program) checkPackage(world string) error {
 		return errors.New("the program has BuildFlags but no Package to build")
 	case p.Package != "" && p.Path != "":
 		return fmt.Errorf("the program has both a Package (%s) and a Path (%s); set only one", p.Package, p.Path)
-	case p.Package != "" && Contained(world):
-		return fmt.Errorf("the %s world cannot run the Go package %s; use the sim, process or netns world, or an image that contains the program", world, p.Package)
+	case p.Package != "" && world == "kubernetes":
+		return fmt.Errorf("the %s world cannot run the Go package %s; use another world, or an image that contains the program", world, p.Package)
 	}
 	return nil
 }

@@ -47,6 +47,15 @@ func (w *customWorld) Build(ctx context.Context, spec cluster.Spec) (cluster.Clu
 	return w.build(ctx, spec, w.run)
 }
 
+// ByRole returns a world in which the nodes of each given role are described as in that role's world, which must
+// come from WorldOf. The other nodes run their Program.
+func (*customWorld) ByRole(worlds map[string]cluster.World) cluster.World {
+	start := func(ctx context.Context, place cluster.Place, option testcontainers.ContainerCustomizer) (testcontainers.Container, error) {
+		return worlds[place.Roles[place.Node]].(*customWorld).run.start(ctx, place, option)
+	}
+	return &customWorld{world: World().(*world), run: &nodeCode{start: start, roles: slices.Collect(maps.Keys(worlds))}}
+}
+
 // A description is what the first call of a runFunc has shown of a node.
 type description struct {
 	image     string // that the engine has
@@ -62,15 +71,20 @@ func (c *containers) describeNodes(ctx context.Context) error {
 	if c.run == nil {
 		return nil
 	}
+	var first *node
 	storage := map[cluster.Node]cluster.Program{}
 	for _, name := range c.spec.Nodes { // One at a time, so that builds share the engine's cache.
 		n := c.nodes[name]
+		if !c.run.describes(c.spec.Roles[name]) {
+			continue
+		}
 		described, err := n.describe(ctx)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		n.custom = &customNode{node: n, described: described}
-		if first := c.nodes[c.spec.Nodes[0]]; described.network.Network != first.custom.described.network.Network {
+		first = cmp.Or(first, n)
+		if described.network.Network != first.custom.described.network.Network {
 			return fmt.Errorf("%s and %s have different Networks (%q and %q); create one network, outside the function that starts a node",
 				first.name, name, first.custom.described.network.Network, described.network.Network)
 		}

@@ -202,7 +202,7 @@ func (c *containers) createAll(ctx context.Context) (err error) {
 	}
 	// From here on there is something to be left behind.
 	for _, step := range []func(context.Context) error{
-		c.engine.choosePublishing, c.buildImages, c.keepClean, c.describeNodes, c.createShared, c.createHolders, c.checkAlone,
+		c.engine.choosePublishing, c.buildImages, c.containPackages, c.keepClean, c.describeNodes, c.createShared, c.createHolders, c.checkAlone,
 		c.forwardPorts, c.publishPorts, c.createTargets, c.createCompanions,
 	} {
 		if err := ctx.Err(); err != nil {
@@ -268,11 +268,11 @@ func (c *containers) createHolders(ctx context.Context) error {
 }
 
 func (c *containers) createTargets(ctx context.Context) error {
-	if c.run != nil { // Their first start creates them.
-		return nil
-	}
 	programs := map[cluster.Node]cluster.Program{}
 	for name, n := range c.nodes {
+		if n.custom != nil { // Its first start creates it.
+			continue
+		}
 		var err error
 		if programs[name], err = c.spec.ProgramAt(n.place); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
@@ -283,7 +283,9 @@ func (c *containers) createTargets(ctx context.Context) error {
 			}
 		}
 	}
-	c.shared = services.ConcurrentVolumes(programs, c.spec.Services)
+	if c.run == nil {
+		c.shared = services.ConcurrentVolumes(programs, c.spec.Services)
+	}
 	// A pull takes its time, and leaves nothing of ours when interrupted.
 	pulled := map[string]bool{"": true}
 	for _, program := range programs {
@@ -301,6 +303,9 @@ func (c *containers) createTargets(ctx context.Context) error {
 		pulled[wanted] = true
 	}
 	return c.Each(ctx, "create", func(n *node, ctx context.Context) error {
+		if n.custom != nil {
+			return nil
+		}
 		return n.createTarget(ctx, programs[n.name])
 	})
 }

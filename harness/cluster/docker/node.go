@@ -131,3 +131,6 @@ func (n *node) close() {
 	}
 	n.holderLog.Close()
 }
+
+// Place implements agents.Node.
+func (n *node) Place() cluster.Place { return n.place }

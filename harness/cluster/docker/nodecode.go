@@ -15,9 +15,14 @@ import (
 // requests. The function may return the same reader in every call, but that can be read only once.
 type nodeCode struct {
 	start runFunc
+	roles []string // whose nodes it starts; nil means all
 
 	mu       sync.Mutex
 	contents map[io.Reader][]byte
+}
+
+func (c *nodeCode) describes(role string) bool {
+	return c.roles == nil || slices.Contains(c.roles, role)
 }
 
 // rewind replaces each reader of the request by a new one with all of its content.

@@ -41,7 +41,11 @@ func (w simulatedWorld) Build(ctx context.Context, spec cluster.Spec) (cluster.C
 	spec.Services.Hosts, spec.Services.Builds = map[string]cluster.Host{}, map[string]cluster.Build{}
 	spec.Services.Checks = map[string]cluster.Check{}
 	maps.Copy(spec.Services.Checks, target.Services.Checks)
+	maps.Copy(spec.Services.Hosts, target.Services.Hosts)
 	for _, name := range spec.Nodes {
+		if !w.run.describes(spec.Roles[name]) {
+			continue
+		}
 		node, err := w.describe(ctx, target, provisionalPlace(spec, name, port, port))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
@@ -49,8 +53,8 @@ func (w simulatedWorld) Build(ctx context.Context, spec cluster.Spec) (cluster.C
 		if _, given := spec.Services.Checks[name]; !given && !isDisabled(node.health) {
 			spec.Services.Checks[name] = checkOf(node.health)
 		}
-		if spec.Services.Port != 0 {
-			node.host.Ports = nil
+		if given := target.Services.Hosts[name].Ports; spec.Services.Port != 0 || given != nil {
+			node.host.Ports = given
 		}
 		spec.Services.Hosts[name] = node.host
 		if node.build.Context != "" {
@@ -58,6 +62,9 @@ func (w simulatedWorld) Build(ctx context.Context, spec cluster.Spec) (cluster.C
 		}
 	}
 	spec.Program = func(place cluster.Place) cluster.Program {
+		if !w.run.describes(place.Roles[place.Node]) {
+			return target.Program(place)
+		}
 		node, err := w.describe(context.WithoutCancel(ctx), target, place)
 		if err != nil {
 			panic(err) // Spec.ProgramAt returns it.

@@ -77,7 +77,7 @@ func (n *node) createTarget(ctx context.Context, program cluster.Program) error 
 		return err
 	}
 	n.target, n.program = id, program
-	if requested := program.Container.Image; requested != "" {
+	if requested := program.Container.Image; requested != "" && requested != n.image {
 		if err := n.imageRecord.add(ctx, n.engine, id, config.Image, requested); err != nil {
 			return err
 		}

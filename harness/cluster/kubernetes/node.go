@@ -261,3 +261,6 @@ func (n *node) close() {
 	}
 	n.agentLog.Close()
 }
+
+// Place implements agents.Node.
+func (n *node) Place() cluster.Place { return n.place }

@@ -171,3 +171,6 @@ func (r *run) End() lifecycle.Ending {
 	}
 	return lifecycle.Exit(r.status.ExitStatus(), r.err)
 }
+
+// Place implements agents.Node.
+func (n *node) Place() cluster.Place { return n.place }

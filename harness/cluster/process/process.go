@@ -90,6 +90,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // closeTimeout bounds how long Close waits for a killed node to be gone. Only
@@ -278,6 +279,14 @@ func (l *loopback) SetLinks(_ context.Context, links []cluster.Link, condition c
 	}
 	return l.network.Set(links, condition)
 }
+
+// SetPortLinks implements portlinks.Setter.
+func (l *loopback) SetPortLinks(_ context.Context, links []cluster.Link, port string, condition cluster.Condition) error {
+	return proxy.SetPort(l.network, links, func(name cluster.Node) string { return l.listens(name, port) }, condition)
+}
+
+// Hold implements sites.Holder.
+func (l *loopback) Hold(h sites.Hold) (release func()) { return proxy.HoldReply(l.network, h) }
 
 func (l *loopback) Close() error {
 	l.closing.Do(func() { l.closeErr = l.close() })

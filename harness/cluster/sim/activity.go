@@ -26,7 +26,7 @@ func (s *simulation) Activity(context.Context) (cluster.Activity, error) {
 }
 
 // count records one packet of the given size.
-func (l *link) count(size int) {
+func (l route) count(size int) {
 	if l.exchange != nil {
 		l.exchange.count(l.sender, size)
 	} else if l.clientPackets != nil {
@@ -35,7 +35,7 @@ func (l *link) count(size int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.usage.Total++
-	if l.condition != (cluster.Condition{}) {
+	if l.state() != (cluster.Condition{}) {
 		l.usage.Faulted++
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/calendar"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
@@ -49,7 +50,7 @@ type simulation struct {
 
 	directDistance uint16 // see directPort
 
-	usesRun, contained bool // the nodes use Program.Run; they run images
+	usesRun, contained bool // the nodes use Program.Run; some run images
 	onLoopback         bool // see useLoopback
 
 	seedOfStarts uint64
@@ -91,6 +92,9 @@ func (s *simulation) addNode(place cluster.Place) *node {
 	for i := range len(s.spec.Ports) + 1 {
 		n.ports = append(n.ports, uint16(cmp.Or(s.spec.Services.Port, mainPort)+i))
 	}
+	if own := s.spec.Services.Hosts[place.Node].Ports[""]; own > 0 {
+		n.ports[0] = uint16(own)
+	}
 	n.disk.traceTo(inspect.Disk{Session: s.inspection, Node: place.Node})
 	if overlay.Repeats() { // Otherwise time stops while a goroutine waits for a mutex that is held during a sync.
 		n.disk.syncTime = s.spec.SyncTime
@@ -99,7 +103,7 @@ func (s *simulation) addNode(place cluster.Place) *node {
 	return n
 }
 
-// identifyPrograms finds out what the nodes run. The first decides how all are simulated. If they run images, it
+// identifyPrograms finds out what the nodes run. The first decides whether all use Program.Run. If some run images, it
 // adds the companions.
 func (s *simulation) identifyPrograms() (map[string]cluster.Program, error) {
 	programs := map[string]cluster.Program{}
@@ -114,11 +118,12 @@ func (s *simulation) identifyPrograms() (map[string]cluster.Program, error) {
 		if !n.kind.IsFunction() {
 			n.clock.ahead = programsAhead
 		}
-		if i > 0 {
-			continue
+		if i == 0 {
+			s.usesRun = n.kind == nodekind.Run
 		}
-		s.usesRun, s.contained = n.kind == nodekind.Run, runsImage(program)
-		if s.contained {
+		n.contained = runsImage(program)
+		if n.contained && !s.contained {
+			s.contained = true
 			for _, name := range slices.Sorted(maps.Keys(s.spec.Services.Companions)) {
 				s.addNode(cluster.Place{World: world{}.Name(), Node: name}).companion = true
 			}
@@ -284,6 +289,19 @@ func (s *simulation) Signal(_ context.Context, name cluster.Node, process string
 
 func (s *simulation) SetLinks(_ context.Context, links []cluster.Link, condition cluster.Condition) error {
 	return s.network.set(links, condition)
+}
+
+// SetPortLinks implements portlinks.Setter.
+func (s *simulation) SetPortLinks(_ context.Context, links []cluster.Link, port string, condition cluster.Condition) error {
+	index := slices.Index(s.spec.Ports, port) + 1
+	return s.network.change(links, condition, func(way cluster.Link, l *link) {
+		l.setPort(xslices.Map([]cluster.Node{way.From, way.To}, func(name cluster.Node) addr {
+			if s.usesRun {
+				return addr(address(name, index))
+			}
+			return addr(fmt.Sprint(name, ":", s.nodes[name].ports[index]))
+		}), condition)
+	})
 }
 
 func (s *simulation) SetClock(_ context.Context, name cluster.Node, clock cluster.Clock) error {

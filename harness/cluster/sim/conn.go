@@ -25,7 +25,7 @@ const (
 type conn struct {
 	local, remote addr
 	other         *conn
-	out           *link // that what this end sends crosses
+	out           route // that what this end sends crosses
 	owner         *host // nil if it is no node's
 
 	network *network        // nil for a socket pair
@@ -41,8 +41,9 @@ type conn struct {
 	writer  side
 
 	tcpState
-	unborn bool // the SYN that creates this end has not been accepted
-	aborts bool // Close resets the connection
+	accepted bool // the other end has opened the connection
+	unborn   bool // the SYN that creates this end has not been accepted
+	aborts   bool // Close resets the connection
 
 	stalled bool   // a hold keeps what this end sends from arriving
 	wrote   moment // when this end last wrote; see beginWrite
@@ -66,8 +67,8 @@ func (p *packet) follow(before packet) {
 // connect returns the two ends of a connection over two links.
 func connect(from, to addr, there, back *link) (near, far *conn) {
 	mu := &sync.Mutex{}
-	near = &conn{local: from, remote: to, out: there, mu: mu}
-	far = &conn{local: to, remote: from, out: back, mu: mu, other: near}
+	near = &conn{local: from, remote: to, out: route{there, to}, mu: mu}
+	far = &conn{local: to, remote: from, out: route{back, to}, mu: mu, other: near, accepted: true}
 	near.other = far
 	for _, c := range []*conn{near, far} {
 		c.reader.init(mu)

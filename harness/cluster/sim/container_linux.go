@@ -207,6 +207,8 @@ func (c containers) Execute(ctx context.Context, name cluster.Node, command []st
 	switch {
 	case n == nil:
 		return fmt.Errorf("unknown node %q", name)
+	case !n.contained:
+		return fmt.Errorf("%s runs no image, so it has no container to run a command in", name)
 	case !n.alive():
 		return fmt.Errorf("%s is not running", name)
 	case len(command) == 0:

@@ -37,7 +37,11 @@ func (s *simulation) Hold(wanted sites.Hold) (release func()) {
 		c := h.conn
 		h.conn = nil
 		all.mu.Unlock()
-		if c != nil && !h.Cut {
+		switch {
+		case c == nil || h.Cut:
+		case h.Reply:
+			c.reset()
+		default:
 			c.endStall()
 		}
 	}
@@ -48,8 +52,8 @@ func (all *holds) match(c *conn, size int) *connHold {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for at, h := range all.waiting {
-		switch i := slices.Index(h.links, c.out); {
-		case i < 0 || now()-c.wrote < int64(h.Quiet):
+		switch i := slices.Index(h.links, c.out.link); {
+		case i < 0, h.Reply && !c.accepted, now()-c.wrote < int64(h.Quiet):
 		case h.Skip > 0:
 			h.Skip--
 			h.skipped[i]++

@@ -128,9 +128,9 @@ func (sys *system) clientFiles(stdout, stderr io.Writer) (*files.Table, error) {
 			return nil, err
 		}
 		sys.clientDisk.Limit(defaultDisk)
-		if s := sys.simulation; !s.contained {
-			for _, name := range s.spec.Nodes {
-				sys.clientDisk.Visit(s.nodes[name].machine.disk)
+		for _, name := range sys.simulation.spec.Nodes {
+			if n := sys.simulation.nodes[name]; !n.contained {
+				sys.clientDisk.Visit(n.machine.disk)
 			}
 		}
 	}

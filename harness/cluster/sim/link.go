@@ -41,10 +41,25 @@ type link struct {
 
 	mu        sync.Mutex
 	condition cluster.Condition
-	free      moment  // when what was sent at a bounded rate has left
-	senders   []*conn // whose bytes cross it
+	byPort    map[addr]cluster.Condition // replaces it for the connections to these addresses
+	free      moment                     // when what was sent at a bounded rate has left
+	senders   []*conn                    // whose bytes cross it
 	usage     cluster.Usage
 	unpowered bool // the receiving machine is off
+}
+
+// A route is a link as the connections to one address see it.
+type route struct {
+	*link
+	server addr // empty for datagrams
+}
+
+// state returns the route's condition. The caller holds mu.
+func (l route) state() cluster.Condition {
+	if own, ok := l.byPort[l.server]; ok {
+		return own
+	}
+	return l.condition
 }
 
 func (l *link) add(c *conn) {
@@ -62,30 +77,30 @@ func (l *link) remove(c *conn) {
 }
 
 // refuses returns whether nothing connects over the link.
-func (l *link) refuses() bool {
+func (l route) refuses() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.condition.Cut == cluster.Reset
+	return l.state().Cut == cluster.Reset
 }
 
 // passes reports whether packets arrive.
-func (l *link) passes() bool {
+func (l route) passes() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.condition.Cut != cluster.Silent && !l.unpowered
+	return l.state().Cut != cluster.Silent && !l.unpowered
 }
 
 // meanTransit and maxTransit are the usual and the longest time that a packet spends between the machines.
-func (l *link) meanTransit() time.Duration {
+func (l route) meanTransit() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return (leastHop+mostHop)/2 + l.condition.Delay
+	return (leastHop+mostHop)/2 + l.state().Delay
 }
 
-func (l *link) maxTransit() time.Duration {
+func (l route) maxTransit() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return mostHop + l.condition.Delay + l.condition.Jitter
+	return mostHop + l.state().Delay + l.state().Jitter
 }
 
 // ends returns the ends of connections that send over the link.
@@ -100,6 +115,22 @@ func (l *link) set(condition cluster.Condition) {
 	l.change(func() { l.condition, l.free = condition, 0 })
 }
 
+// setPort changes the condition of the connections to the addresses.
+func (l *link) setPort(servers []addr, condition cluster.Condition) {
+	l.change(func() {
+		if l.byPort == nil {
+			l.byPort = map[addr]cluster.Condition{}
+		}
+		for _, server := range servers {
+			l.byPort[server] = condition
+			if condition == (cluster.Condition{}) {
+				delete(l.byPort, server)
+			}
+		}
+		l.free = 0
+	})
+}
+
 // change calls apply while it holds mu, and makes the result affect the connections.
 func (l *link) change(apply func()) {
 	for _, c := range l.ends() {
@@ -110,10 +141,9 @@ func (l *link) change(apply func()) {
 	l.mu.Lock()
 	apply()
 	l.mu.Unlock()
-	resets := l.refuses()
 	for _, c := range l.ends() {
-		if resets {
-			l.count(0)
+		if c.out.refuses() {
+			c.out.count(0)
 			c.reset()
 		} else {
 			c.resend()
@@ -122,7 +152,7 @@ func (l *link) change(apply func()) {
 }
 
 // cross returns when a packet arrives that is sent now. It may flip a bit of it.
-func (l *link) cross(packet []byte) moment {
+func (l route) cross(packet []byte) moment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.exchange.cut() || l.unpowered {
@@ -130,7 +160,8 @@ func (l *link) cross(packet []byte) moment {
 	} else if l.instant {
 		return now()
 	}
-	c, now, random := &l.condition, now(), cmp.Or(l.random, unseeded)
+	state := l.state()
+	c, now, random := &state, now(), cmp.Or(l.random, unseeded)
 	takes := leastHop + below(random, mostHop-leastHop)
 	if *c == (cluster.Condition{}) {
 		return now + int64(takes)
@@ -146,11 +177,11 @@ func (l *link) cross(packet []byte) moment {
 }
 
 // queue returns how long a packet of that size waits for the link's rate limit. The caller holds mu.
-func (l *link) queue(size int) time.Duration {
-	if l.condition.BytesPerSecond <= 0 {
+func (l route) queue(size int) time.Duration {
+	if l.state().BytesPerSecond <= 0 {
 		return 0
 	}
-	l.free = max(l.free, now()) + int64(float64(size)/float64(l.condition.BytesPerSecond)*float64(time.Second))
+	l.free = max(l.free, now()) + int64(float64(size)/float64(l.state().BytesPerSecond)*float64(time.Second))
 	return time.Duration(l.free - now())
 }
 
@@ -197,8 +228,8 @@ func linksOf(nodes []cluster.Node, clients bool) map[cluster.Link]*link {
 	return links
 }
 
-// set changes all of the links, or none.
-func (n *network) set(links []cluster.Link, condition cluster.Condition) error {
+// change calls its function for all of the links, or for none if one of them or the condition is invalid.
+func (n *network) change(links []cluster.Link, condition cluster.Condition, change func(cluster.Link, *link)) error {
 	if err := condition.Validate(); err != nil {
 		return fmt.Errorf("cannot change links: %w", err)
 	}
@@ -208,7 +239,12 @@ func (n *network) set(links []cluster.Link, condition cluster.Condition) error {
 		}
 	}
 	for _, way := range links {
-		n.links[way].set(condition)
+		change(way, n.links[way])
 	}
 	return nil
+}
+
+// set changes all of the links, or none.
+func (n *network) set(links []cluster.Link, condition cluster.Condition) error {
+	return n.change(links, condition, func(_ cluster.Link, l *link) { l.set(condition) })
 }

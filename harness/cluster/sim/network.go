@@ -96,7 +96,7 @@ func (n *network) handshake(ctx context.Context, from cluster.Node, address stri
 	defer cancel()
 	near.greet()
 	err := far.awaitGreeting(ctx)
-	if err != nil || there.refuses() || back.refuses() || !accept(far) {
+	if err != nil || near.out.refuses() || far.out.refuses() || !accept(far) {
 		far.abort()
 	}
 	if err == nil {

@@ -33,6 +33,7 @@ type node struct {
 	disk       *disk                                  // for Program.Run
 	machine    *machine                               // nil if the nodes use Run
 	kind       nodekind.Kind                          // of its first program
+	contained  bool                                   // it runs an image
 	companion  bool                                   // it is one of Services.Companions
 	ports      []uint16                               // the main one, and those of Spec.Ports
 	onCrash    func(name cluster.Node, status string) // may be nil
@@ -111,8 +112,8 @@ func (n *node) program() (cluster.Program, error) {
 	isFunction := kind.IsFunction()
 	switch {
 	case err != nil:
-	case n.machine != nil && runsImage(program) != n.simulation.contained:
-		err = errors.New("in the simulation, either all nodes must run images, or none")
+	case n.machine != nil && runsImage(program) != n.contained:
+		err = errors.New("a simulated node cannot change between an image and another kind of program")
 	case kind == nodekind.Package && program.Path != "":
 		err = errors.New("a program cannot have both a Package and a Path")
 	case n.machine != nil && isFunction && program.Main == nil, n.simulation.usesRun && kind != nodekind.Run:

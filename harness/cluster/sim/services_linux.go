@@ -20,9 +20,6 @@ func checkServices(all cluster.Services, programs map[string]cluster.Program) er
 	shared := services.SharedVolumes(programs)
 	for _, name := range slices.Sorted(maps.Keys(programs)) {
 		program, service := programs[name], cmp.Or(all.Names[name], name)
-		if !runsImage(program) {
-			return fmt.Errorf("%s runs no image, but other nodes do; in the simulation, either all or none must", service)
-		}
 		for _, volume := range slices.Sorted(maps.Values(program.Container.Volumes)) {
 			if shared[volume] {
 				return fmt.Errorf("service %s shares the volume %s with another, and simulated machines cannot share files"+advice, service, volume)
@@ -49,7 +46,7 @@ func (sys *system) chooseImagePorts(n *node, usual cluster.Place) error {
 	}
 	ports, err := services.Ports(s.spec, usual.Node, 0, func() (cluster.Program, imagefiles.Image, error) {
 		program, err := s.spec.ProgramAt(usual)
-		if err != nil {
+		if err != nil || !n.contained {
 			return program, imagefiles.Image{}, err
 		}
 		image, err := sys.image(program)
@@ -85,6 +82,9 @@ func (s *simulation) startServices() cluster.Cluster {
 			return nil
 		},
 		ImageCheck: func(_ context.Context, name string) (cluster.Check, error) {
+			if !s.nodes[name].contained {
+				return cluster.Check{}, nil
+			}
 			return s.nodes[name].machine.container.image.Health, nil
 		},
 		Report: func(format string, args ...any) {

@@ -21,14 +21,14 @@ func lastHop(t *testing.T, seed uint64, before int) (hop moment) {
 		s.seed(seed)
 		for range before {
 			for _, l := range s.network.links {
-				l.cross(nil)
+				route{link: l}.cross(nil)
 			}
 		}
 		time.Sleep(time.Second)
 		for range before {
-			s.network.way("n2", "n1").cross(nil)
+			route{link: s.network.way("n2", "n1")}.cross(nil)
 		}
-		hop = s.network.way("n1", "n2").cross(nil) - now()
+		hop = route{link: s.network.way("n1", "n2")}.cross(nil) - now()
 	})
 	return hop
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -104,10 +105,10 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 				return err
 			}
 		}
-	} else if s.spec.Services.Port == 0 && !s.spec.Services.HostNames && !slices.ContainsFunc(s.hosts, func(name string) bool { return s.nodes[name].kind != nodekind.Traced }) {
+	} else if s.sharesLoopback() {
 		s.useLoopback()
 	}
-	s.directDistance = directDistance(s.spec, programs[s.hosts[0]])
+	s.directDistance = s.chooseDirectDistance()
 	direct := map[uint16]uint16{}
 	for _, place := range places() {
 		n := s.nodes[place.Node]
@@ -128,7 +129,7 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 		n, backing := s.nodes[name], filepath.Join(sys.backing, name)
 		place := n.place
 		place.Data = path.Join(nodeRoot, name, "data")
-		if s.contained {
+		if n.contained {
 			place.Data = services.Data
 		}
 		if err := os.MkdirAll(backing, 0o700); err != nil {
@@ -144,7 +145,7 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 			return err
 		}
 		n.place, n.machine = place, &machine{system: sys, node: n, disk: disk}
-		if s.contained {
+		if n.contained {
 			n.machine.contain()
 			if _, err := n.machine.prepare(); err != nil { // so that no start waits for an image
 				return fmt.Errorf("%s: %w", name, err)
@@ -154,12 +155,24 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 	return nil
 }
 
-// directDistance returns how far the direct ports are from the nodes' own, or 0 if they need none.
-func directDistance(spec cluster.Spec, program cluster.Program) uint16 {
+// allTraced reports whether every node is an executable or an image.
+func (s *simulation) allTraced() bool {
+	return !slices.ContainsFunc(s.hosts, func(name string) bool { return s.nodes[name].kind != nodekind.Traced })
+}
+
+// sharesLoopback reports whether the nodes run as local processes would, without addresses of their own.
+func (s *simulation) sharesLoopback() bool {
+	services := s.spec.Services
+	fixedPort := slices.ContainsFunc(s.hosts, func(name string) bool { return cmp.Or(services.Port, services.Hosts[name].Ports[""]) != 0 })
+	return !fixedPort && !services.HostNames && s.allTraced()
+}
+
+// chooseDirectDistance returns how far the direct ports are from the nodes' own, or 0 if they need none.
+func (s *simulation) chooseDirectDistance() uint16 {
 	switch {
-	case nodekind.Of(program) != nodekind.Traced:
+	case !s.allTraced():
 		return 20000
-	case slices.Contains(spec.Faults, cluster.ClientFault):
+	case slices.Contains(s.spec.Faults, cluster.ClientFault):
 		return 20511 // A server's undeclared ports are often a round number away, as Sentinel's is from that of Redis.
 	}
 	return 0

@@ -3,6 +3,7 @@ package sim
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"syscall"
@@ -13,8 +14,8 @@ import (
 )
 
 // Connect implements sockets.Network.
-func (n *network) Connect(ctx context.Context, from, to cluster.Node, accept func(sockets.Stream) bool) (sockets.Stream, error) {
-	near, err := n.handshake(ctx, from, to, func(far *conn) bool {
+func (n *network) Connect(ctx context.Context, from, to cluster.Node, port uint16, accept func(sockets.Stream) bool) (sockets.Stream, error) {
+	near, err := n.handshake(ctx, from, fmt.Sprint(to, ":", port), func(far *conn) bool {
 		accepted := accept(&stream{conn: far})
 		if accepted {
 			far.greet() // before the server can write, because only one goroutine runs at a time
@@ -39,7 +40,7 @@ func (n *network) Pair(host cluster.Node, instant bool) (near, far sockets.Strea
 
 // Send implements sockets.Network.
 func (n *network) Send(from, to cluster.Node, payload []byte) []moment {
-	l := n.way(from, to)
+	l := route{link: n.way(from, to)}
 	l.count(len(payload))
 	arrivals := l.crossDatagram(payload)
 	n.inspection.Datagram(cmp.Or(from, cluster.Clients), cmp.Or(to, cluster.Clients), payload, arrivals)
@@ -50,7 +51,7 @@ func (n *network) Send(from, to cluster.Node, payload []byte) []moment {
 const reorderDelay = 20 * time.Millisecond
 
 // crossDatagram is like cross for a packet that is not retransmitted. It may arrive never or twice.
-func (l *link) crossDatagram(packet []byte) (arrivals []moment) {
+func (l route) crossDatagram(packet []byte) (arrivals []moment) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c, random := &l.condition, cmp.Or(l.random, unseeded)

@@ -19,3 +19,6 @@ func Refusal(reason string) (cause string, refused bool) {
 	cause, _, refused = strings.Cut(reason, refusal)
 	return cause, refused
 }
+
+// Reset is the mode of a lost reply whose connection was reset at once.
+const Reset = "reset"

@@ -46,6 +46,8 @@ type build struct {
 	source
 	flags     []string // the user's, without -C
 	simulated bool
+	// containerArch, if not empty, asks for a static Linux binary of that GOARCH.
+	containerArch string
 }
 
 // UnoptimizedVariable, if not empty, turns off optimizations in simulated programs, except in the standard library.
@@ -68,9 +70,17 @@ var built = struct {
 // Relative directories and import paths are resolved in the working directory, or in DIR if
 // program.BuildFlags starts with "-C DIR". Executable must not be called in a synctest bubble.
 func Executable(ctx context.Context, program cluster.Program, simulated bool, progress func(string)) (path string, err error) {
-	b := build{simulated: simulated}
+	return build{simulated: simulated}.executable(ctx, program, progress)
+}
+
+// ForContainer is like [Executable], but builds a static binary for Linux on the architecture.
+func ForContainer(ctx context.Context, program cluster.Program, goarch string, progress func(string)) (path string, err error) {
+	return build{containerArch: goarch}.executable(ctx, program, progress)
+}
+
+func (b build) executable(ctx context.Context, program cluster.Program, progress func(string)) (path string, err error) {
 	if b.source, b.flags, err = locate(program); err == nil {
-		if simulated && os.Getenv(UnoptimizedVariable) != "" {
+		if b.simulated && os.Getenv(UnoptimizedVariable) != "" {
 			b.flags = append([]string{"-gcflags=all=-N -l", "-gcflags=std="}, b.flags...)
 		}
 		path, err = b.once(ctx, progress)
@@ -101,7 +111,7 @@ func All(ctx context.Context, programs []cluster.Program, simulated bool, progre
 
 // once returns the invocation's binary, and builds it if no process of the invocation has.
 func (b build) once(ctx context.Context, progress func(string)) (string, error) {
-	key := digest(fmt.Sprintf("%q %q %q %v", b.dir, b.pkg, b.flags, b.simulated))
+	key := digest(fmt.Sprintf("%q %q %q %v%s", b.dir, b.pkg, b.flags, b.simulated, b.containerArch))
 	built.Lock()
 	defer built.Unlock()
 	if path, ok := built.paths[key]; ok {
@@ -141,6 +151,9 @@ func (b build) compile(ctx context.Context, work, output string) error {
 	}
 	defer gocommand.RemoveWork(tmp)
 	g := goTool{path: "go", dir: b.dir, env: append(runenv.ForChildren(), "GOOS="+runtime.GOOS, "GOARCH="+architecture, "GOTMPDIR="+tmp)}
+	if b.containerArch != "" {
+		g.env = append(g.env, "GOOS=linux", "GOARCH="+b.containerArch, "CGO_ENABLED=0")
+	}
 	pkg, version, versioned := strings.Cut(b.pkg, "@")
 	flags := b.flags
 	if versioned {

@@ -32,6 +32,8 @@ type Request struct {
 	Disk   *DiskRequest   `json:"disk,omitempty"`
 	Bind   *BindRequest   `json:"bind,omitempty"`
 	Moved  *MoveRequest   `json:"moved,omitempty"`
+	// Reply sets, asks about or ends a hold.
+	Reply *replyRequest `json:"reply,omitempty"`
 	// Activity asks for the node's counters.
 	Activity *ActivityRequest `json:"activity,omitempty"`
 	// Connect is a TCP address of the node, to which the agent tries to connect.
@@ -45,6 +47,8 @@ type Request struct {
 type LinksRequest struct {
 	Peers     []netip.Addr      `json:"peers"`
 	Condition cluster.Condition `json:"condition"`
+	// Ports, unless they are zero, limit it to the TCP connections to the first port of this node, or the second of a peer.
+	Ports [2]uint16 `json:"ports,omitzero"`
 }
 
 // A MoveRequest reports that a peer has a new address.
@@ -95,6 +99,8 @@ type Response struct {
 	Means map[cluster.Fault]string `json:"means,omitempty"`
 	// Lacks answers Hello: why a fault cannot be injected, and what would help.
 	Lacks map[cluster.Fault]string `json:"lacks,omitempty"`
+	// Reply answers the request of that name. It is nil if no reply has been lost yet.
+	Reply *lostReply `json:"reply,omitempty"`
 	// Activity answers the request of that name.
 	Activity NodeActivity `json:"activity,omitzero"`
 }

@@ -60,7 +60,7 @@ func (l *links) updateCounters() {
 	}
 	for i, peer := range l.counters.peers {
 		usage := l.counters.usage[peer]
-		if l.peers[peer] != nil {
+		if l.isFaulty(peer) {
 			usage.Faulted += totals[i] - usage.Total
 		}
 		usage.Total = totals[i]

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"slices"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -36,9 +37,16 @@ type links struct {
 	off     bool   // the node has no power
 	touched bool   // there is a table
 	next    uint16 // number of a queue
-	peers   map[netip.Addr]*link
+	peers   map[source]*link
+	replies *replyQueue // nil before the first hold
 
 	counters counters
+}
+
+// A source selects the packets of a peer, or only those of some connections; see LinksRequest.Ports.
+type source struct {
+	peer  netip.Addr
+	ports [2]uint16
 }
 
 // maxTries bounds the search for a free queue.
@@ -54,7 +62,7 @@ type link struct {
 // newLinks looks what the kernel can do, and removes what a predecessor left
 // that was killed. It calls fail when a fault is no longer in force.
 func newLinks(fail func(error)) *links {
-	l := &links{fail: fail, peers: make(map[netip.Addr]*link)}
+	l := &links{fail: fail, peers: make(map[source]*link)}
 	l.probe()
 	if l.lacks[cluster.CutFault] == "" {
 		if err := l.nft.remove(tableName); err != nil {
@@ -75,7 +83,8 @@ func (l *links) set(request LinksRequest) error {
 	next := maps.Clone(l.peers)
 	var opened []*queue
 	err := func() error {
-		for _, peer := range request.Peers {
+		for _, address := range request.Peers {
+			peer := source{address, request.Ports}
 			old, unhealthy := next[peer]
 			switch {
 			case unhealthy && old.condition == request.Condition:
@@ -118,12 +127,16 @@ func (l *links) follow(m MoveRequest) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.moveCounter(m)
-	faulty := l.peers[m.From]
-	if faulty == nil {
+	moved := false
+	for from, faulty := range maps.Clone(l.peers) {
+		if from.peer == m.From {
+			delete(l.peers, from)
+			l.peers[source{m.To, from.ports}], moved = faulty, true
+		}
+	}
+	if !moved {
 		return nil
 	}
-	delete(l.peers, m.From)
-	l.peers[m.To] = faulty
 	return l.install(l.peers)
 }
 
@@ -142,7 +155,7 @@ func (l *links) openQueue(c cluster.Condition) (*queue, error) {
 	}
 }
 
-func (l *links) install(peers map[netip.Addr]*link) error {
+func (l *links) install(peers map[source]*link) error {
 	l.touched = true
 	l.updateCounters()
 	if l.off {
@@ -151,16 +164,29 @@ func (l *links) install(peers map[netip.Addr]*link) error {
 	return l.nft.install(tableName, l.rules(peers))
 }
 
-func (l *links) rules(peers map[netip.Addr]*link) []rule {
-	var rules []rule
-	for peer, link := range peers {
+// rules puts those for single ports first, so that they replace those for whole links.
+func (l *links) rules(peers map[source]*link) []rule {
+	var forPorts, forLinks []rule
+	for from, link := range peers {
 		var queue rule
 		if link.queue != nil {
 			queue = l.queue(link.number)
 		}
-		rules = append(rules, rulesFor(peer, link.condition, queue)...)
+		rules := rulesFor(from.peer, link.condition, queue)
+		if from.ports == [2]uint16{} {
+			forLinks = append(forLinks, rules...)
+			continue
+		}
+		for _, r := range rules {
+			forPorts = append(forPorts, slices.Concat(tcpPort(destinationPort, from.ports[0]), r), slices.Concat(tcpPort(sourcePort, from.ports[1]), r))
+		}
 	}
-	return rules
+	return append(forPorts, forLinks...)
+}
+
+// isFaulty reports whether any packets of the peer have a fault.
+func (l *links) isFaulty(peer netip.Addr) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(l.peers)), func(from source) bool { return from.peer == peer })
 }
 
 // undo makes all links healthy, for good, and removes the table.
@@ -179,6 +205,7 @@ func (l *links) undo() error {
 		}
 	}
 	clear(l.peers)
+	l.replies.close()
 	if err := errors.Join(err, l.nft.remove(tableName)); err != nil {
 		return fmt.Errorf("network faults are still active: %w", err)
 	}

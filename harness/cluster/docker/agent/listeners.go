@@ -12,13 +12,18 @@ import (
 
 // printListeners prints the TCP addresses on which the processes of this network namespace listen, one per line.
 func printListeners([]string) error {
-	for _, name := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		table, _ := os.ReadFile(name) // The second is missing without IPv6.
-		for _, address := range parseListeners(string(table)) {
-			fmt.Println(address)
-		}
+	for _, address := range listeners() {
+		fmt.Println(address)
 	}
 	return nil
+}
+
+func listeners() (addresses []netip.AddrPort) {
+	for _, name := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
+		table, _ := os.ReadFile(name) // The second is missing without IPv6.
+		addresses = append(addresses, parseListeners(string(table))...)
+	}
+	return addresses
 }
 
 // parseListeners returns the listening sockets in a table such as /proc/net/tcp.

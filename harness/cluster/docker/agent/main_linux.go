@@ -51,6 +51,7 @@ func run(data string, shortTTL bool) error {
 	return serve(ctx, os.Stdin, os.Stdout, hands{
 		links:  links.set,
 		moved:  links.follow,
+		reply:  links.holdReply,
 		clock:  clocks.Set,
 		signal: signal,
 		disk:   links.withPower(disk.harm),

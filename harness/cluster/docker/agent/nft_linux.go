@@ -136,6 +136,16 @@ func protocol(op expr.CmpOp, number byte) rule {
 	}
 }
 
+// The offsets of the ports in a TCP header.
+const sourcePort, destinationPort = 0, 2
+
+// tcpPort matches TCP segments that have the port at that offset.
+func tcpPort(offset uint32, port uint16) rule {
+	return slices.Concat(protocol(expr.CmpOpEq, tcp), load(expr.PayloadBaseTransportHeader, offset, 2), rule{
+		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: binaryutil.BigEndian.PutUint16(port)},
+	})
+}
+
 // isReset matches the RST bit of TCP's flags.
 func isReset() rule {
 	return slices.Concat(load(expr.PayloadBaseTransportHeader, 13, 1), rule{

@@ -1,17 +1,20 @@
 package agent
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-// Places are those of nodes that have an address each, where all of them serve the same port. Further ports follow it.
+// Places are those of nodes that have an address each, where they serve the same port, unless their cluster.Host
+// has another. Further ports follow the first.
 func Places(world string, spec cluster.Spec, port int, addresses map[cluster.Node]netip.Addr) map[cluster.Node]cluster.Place {
 	peers, public := map[cluster.Node]string{}, map[cluster.Node]map[string]string{}
 	for node, ip := range addresses {
-		peers[node] = netip.AddrPortFrom(ip, uint16(port)).String()
+		own := max(spec.Services.Hosts[node].Ports[""], 0)
+		peers[node] = netip.AddrPortFrom(ip, uint16(cmp.Or(own, port))).String()
 		public[node] = map[string]string{}
 		for i, further := range spec.Ports {
 			public[node][further] = netip.AddrPortFrom(ip, uint16(port+1+i)).String()

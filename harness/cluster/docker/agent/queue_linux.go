@@ -111,16 +111,7 @@ func openAlteringQueue(number uint16, c cluster.Condition, alter func([]byte) []
 		err = nf.Con.SetReadBuffer(receiveBuffer)
 	}
 	if err == nil {
-		err = nf.RegisterWithErrorFunc(ctx, q.arrive, func(err error) int {
-			switch {
-			case ctx.Err() != nil:
-				return 1
-			case errors.Is(err, unix.ENOENT): // a verdict on a packet that is gone
-				return 0
-			}
-			q.fail(fmt.Errorf("nfqueue: %w", err))
-			return 1
-		})
+		err = nf.RegisterWithErrorFunc(ctx, q.arrive, afterQueueError(ctx, q.fail))
 	}
 	if err != nil {
 		cancel()
@@ -129,6 +120,20 @@ func openAlteringQueue(number uint16, c cluster.Condition, alter func([]byte) []
 	}
 	go q.run()
 	return q, nil
+}
+
+// afterQueueError returns the function that decides whether a queue's reader goes on, which it does if that returns 0.
+func afterQueueError(ctx context.Context, fail func(error)) func(error) int {
+	return func(err error) int {
+		switch {
+		case ctx.Err() != nil:
+			return 1
+		case errors.Is(err, unix.ENOENT): // a verdict on a packet that is gone
+			return 0
+		}
+		fail(fmt.Errorf("nfqueue: %w", err))
+		return 1
+	}
 }
 
 // close releases what is held, at once, or drops it, and ends the queue. No

@@ -55,14 +55,16 @@ func parseRequest(line []byte) (Request, error) {
 }
 
 func (r Request) validate() error {
-	actions := []bool{r.Links != nil, r.Clock != nil, r.Signal != nil, r.Disk != nil, r.Bind != nil, r.Moved != nil, r.Activity != nil, r.Connect != "", r.Hello != nil}
+	actions := []bool{r.Links != nil, r.Clock != nil, r.Signal != nil, r.Disk != nil, r.Bind != nil, r.Moved != nil, r.Reply != nil, r.Activity != nil, r.Connect != "", r.Hello != nil}
 	switch asked := xslices.Count(actions, func(set bool) bool { return set }); {
 	case asked != 1:
-		return fmt.Errorf("the request has %d actions (want exactly one of links, clock, signal, disk, bind, moved, activity, connect, hello)", asked)
+		return fmt.Errorf("the request has %d actions (want exactly one of links, clock, signal, disk, bind, moved, reply, activity, connect, hello)", asked)
 	case r.Links != nil:
 		return r.Links.validate()
 	case r.Moved != nil:
 		return LinksRequest{Peers: []netip.Addr{r.Moved.From, r.Moved.To}}.validate()
+	case r.Reply != nil && len(r.Reply.Peers) > 0:
+		return LinksRequest{Peers: r.Reply.Peers}.validate()
 	case r.Signal != nil:
 		return r.Signal.validate()
 	case r.Activity != nil && len(r.Activity.Peers) > 0:

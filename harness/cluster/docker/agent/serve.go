@@ -19,6 +19,7 @@ import (
 type hands struct {
 	links  func(LinksRequest) error
 	moved  func(MoveRequest) error
+	reply  func(replyRequest) (*lostReply, error)
 	clock  func(cluster.Clock) error
 	signal func(SignalRequest) error
 	disk   func(cluster.Harm) error
@@ -39,6 +40,8 @@ func (h hands) do(request Request) Response {
 		err = h.links(*request.Links)
 	case request.Moved != nil:
 		err = h.moved(*request.Moved)
+	case request.Reply != nil:
+		response.Reply, err = h.reply(*request.Reply)
 	case request.Clock != nil:
 		err = h.clock(request.Clock.Clock)
 		response.Unsupported = errors.Is(err, errors.ErrUnsupported)
@@ -110,7 +113,7 @@ func serve(ctx context.Context, in io.Reader, out io.Writer, h hands) error {
 		case err != nil:
 			answer(Response{ID: request.ID, Error: err.Error()})
 			return
-		case request.Links != nil, request.Moved != nil:
+		case request.Links != nil, request.Moved != nil, request.Reply != nil:
 			to = links
 		case request.Clock != nil:
 			to = clock

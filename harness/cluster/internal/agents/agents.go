@@ -3,6 +3,7 @@
 package agents
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -12,6 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // A Host is a network namespace with an agent.
@@ -51,6 +54,7 @@ func Lacks(faults []cluster.Fault, why func(cluster.Fault) string) map[cluster.F
 type Node[R lifecycle.Run] interface {
 	Host
 	Life() *lifecycle.Node[R]
+	Place() cluster.Place
 }
 
 // An Injector injects faults through the nodes' agents. A world's cluster embeds it.
@@ -63,6 +67,23 @@ type Injector[R lifecycle.Run, N Node[R]] struct {
 func (i Injector[R, N]) SetLinks(ctx context.Context, links []cluster.Link, condition cluster.Condition) error {
 	return i.Links.Set(ctx, links, condition)
 }
+
+// SetPortLinks implements portlinks.Setter.
+func (i Injector[R, N]) SetPortLinks(ctx context.Context, links []cluster.Link, port string, condition cluster.Condition) error {
+	number := func(name cluster.Node) uint16 {
+		place := i.Members[name].Place()
+		address, _ := netip.ParseAddrPort(cmp.Or(place.Ports[port].Listen, place.Listen)) // A world's places are well formed.
+		return address.Port()
+	}
+	return concurrently.Each(links, func(link cluster.Link) error {
+		request := agent.LinksRequest{Peers: []netip.Addr{i.Links.Address(link.From)}, Condition: condition, Ports: [2]uint16{number(link.To), number(link.From)}}
+		_, err := i.Links.Agent(link.To).Do(ctx, agent.Request{Links: &request})
+		return err
+	})
+}
+
+// Hold implements sites.Holder.
+func (i Injector[R, N]) Hold(h sites.Hold) (release func()) { return i.Links.Hold(h) }
 
 // Linked returns nil, because every address of a node is behind its links.
 func (Injector[R, N]) Linked() error { return nil }

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"sync"
@@ -21,30 +22,56 @@ type link struct {
 	packets atomic.Int64 // see Network.Usage
 	faulted atomic.Int64
 	sender  *Power
+	holds   *holds // of the network
 }
 
 type condition struct {
 	cluster.Condition
 	changed chan struct{} // closed when another condition has taken its place
+	// byPort replaces it for the connections to these addresses. They share its channel.
+	byPort map[string]*condition
 
 	mu   sync.Mutex
 	sent time.Time // when the throttle has let pass what it admitted so far
 }
 
 func newLink() *link {
-	l := &link{sender: newPower()}
+	l := &link{sender: newPower(), holds: new(holds)}
 	l.current.Store(&condition{changed: make(chan struct{})})
 	return l
 }
 
-func (l *link) set(c cluster.Condition) {
-	old := l.current.Swap(&condition{Condition: c, changed: make(chan struct{})})
-	close(old.changed)
+func (l *link) set(c cluster.Condition) { l.replace(c, nil, c) }
+
+// replace gives the link a condition, and the connections to some addresses another, which the zero condition removes.
+func (l *link) replace(whole cluster.Condition, servers []string, own cluster.Condition) {
+	next := &condition{Condition: whole, changed: make(chan struct{}), byPort: map[string]*condition{}}
+	for server, c := range l.current.Load().byPort {
+		next.byPort[server] = &condition{Condition: c.Condition, changed: next.changed}
+	}
+	for _, server := range servers {
+		next.byPort[server] = &condition{Condition: own, changed: next.changed}
+		if own == (cluster.Condition{}) {
+			delete(next.byPort, server)
+		}
+	}
+	close(l.current.Swap(next).changed)
+}
+
+// A path is a link as the connections to one address see it.
+type path struct {
+	*link
+	server string
+}
+
+func (l path) state() *condition {
+	c := l.current.Load()
+	return cmp.Or(c.byPort[l.server], c)
 }
 
 // due returns when what has arrived now is to leave the link.
-func (l *link) due() time.Time {
-	c, now := l.current.Load(), time.Now()
+func (l path) due() time.Time {
+	c, now := l.state(), time.Now()
 	delay := c.Delay
 	switch {
 	case c.Jitter > 0 && c.Normal:
@@ -59,9 +86,9 @@ func (l *link) due() time.Time {
 // many of size may: all, or as many as the throttle lets pass at once. It looks
 // at the condition anew whenever that changes. False means that the connection
 // must be reset, or that ctx has ended.
-func (l *link) admit(ctx context.Context, due time.Time, size int) (int, bool) {
+func (l path) admit(ctx context.Context, due time.Time, size int) (int, bool) {
 	for ctx.Err() == nil {
-		c := l.current.Load()
+		c := l.state()
 		switch {
 		case c.Cut == cluster.Reset:
 			return 0, false

@@ -24,7 +24,9 @@ type Network struct {
 	links   map[cluster.Link]*link
 	proxies []*proxy
 
-	supplies sync.Map // the *Power of each node
+	holds    holds
+	setting  sync.Mutex // serializes changes of conditions
+	supplies sync.Map   // the *Power of each node
 }
 
 // NewNetwork returns one without links.
@@ -89,7 +91,7 @@ func (n *Network) link(way cluster.Link) *link {
 // linkFrom returns a new link that depends on the sender's power.
 func (n *Network) linkFrom(sender cluster.Node) *link {
 	l := newLink()
-	l.sender = n.Power(sender)
+	l.sender, l.holds = n.Power(sender), &n.holds
 	return l
 }
 
@@ -107,6 +109,19 @@ func (n *Network) Condition(way cluster.Link) cluster.Condition {
 // Set gives each of the links, which there are, that condition: see
 // cluster.Injector.SetLinks. An error means that none was changed.
 func (n *Network) Set(links []cluster.Link, condition cluster.Condition) error {
+	return n.change(links, condition, func(way cluster.Link) { n.links[way].set(condition) })
+}
+
+// SetPort is like Set for the connections to one port. Listens returns the address at which a node serves that.
+func SetPort(n *Network, links []cluster.Link, listens func(cluster.Node) string, condition cluster.Condition) error {
+	return n.change(links, condition, func(way cluster.Link) {
+		n.links[way].replace(n.Condition(way), []string{listens(way.From), listens(way.To)}, condition)
+	})
+}
+
+func (n *Network) change(links []cluster.Link, condition cluster.Condition, set func(cluster.Link)) error {
+	n.setting.Lock()
+	defer n.setting.Unlock()
 	if err := condition.Validate(); err != nil {
 		return err
 	}
@@ -114,7 +129,7 @@ func (n *Network) Set(links []cluster.Link, condition cluster.Condition) error {
 		return fmt.Errorf("%w: %w", ErrNoLoss, errors.ErrUnsupported)
 	}
 	for _, which := range links {
-		n.links[which].set(condition)
+		set(which)
 	}
 	for _, p := range n.proxies {
 		p.reset((*connection).isReset)

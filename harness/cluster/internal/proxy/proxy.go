@@ -140,7 +140,7 @@ func every(*connection) bool { return true }
 
 // isReset reports whether either direction is cut by reset.
 func (c *connection) isReset() bool {
-	return c.there.link.current.Load().Cut == cluster.Reset || c.back.link.current.Load().Cut == cluster.Reset
+	return c.there.link.state().Cut == cluster.Reset || c.back.link.state().Cut == cluster.Reset
 }
 
 // carry takes a connection from its acceptance to its end.
@@ -154,8 +154,8 @@ func (p *proxy) carry(source *net.TCPConn) {
 	ctx, cancel := context.WithCancel(p.ctx)
 	c := &connection{
 		ctx: ctx, cancel: cancel, sockets: []*net.TCPConn{source},
-		there: direction{link: there, queue: newQueue(), boot: there.sender.current.Load()},
-		back:  direction{link: back, queue: newQueue()},
+		there: direction{link: path{there, p.destination}, queue: newQueue(), boot: there.sender.current.Load()},
+		back:  direction{link: path{back, p.destination}, queue: newQueue(), replies: true},
 	}
 	c.count()
 	defer c.shut(true)
@@ -176,7 +176,7 @@ func (p *proxy) carry(source *net.TCPConn) {
 	over := make(chan struct{})
 	group.Go(func() {
 		defer close(over)
-		c.there.receive(source)
+		c.receive(c.there, source)
 	})
 	destination, ok := p.reach(c, over)
 	if !ok {
@@ -184,7 +184,7 @@ func (p *proxy) carry(source *net.TCPConn) {
 		return
 	}
 	group.Go(func() {
-		replied := c.back.receive(destination)
+		replied := c.receive(c.back, destination)
 		if !replied {
 			p.noteDropped()
 		}
@@ -221,7 +221,7 @@ func (p *proxy) reach(c *connection, over <-chan struct{}) (*net.TCPConn, bool) 
 // is cut by reset or the connection is over before. It fails if boot b has ended.
 func (p *proxy) dial(c *connection, over <-chan struct{}, b *boot) (*net.TCPConn, bool) {
 	for {
-		there, back := c.there.link.current.Load(), c.back.link.current.Load()
+		there, back := c.there.link.state(), c.back.link.state()
 		if there.Cut == cluster.Reset || back.Cut == cluster.Reset {
 			return nil, false
 		}
@@ -268,9 +268,10 @@ type connection struct {
 
 // A direction is one of the two ways of a connection.
 type direction struct {
-	link  *link
-	queue *queue
-	boot  *boot // the sender's
+	link    path
+	queue   *queue
+	replies bool  // its sender has accepted the connection
+	boot    *boot // the sender's
 }
 
 // add makes the connection close the socket when it is shut, or at once if it
@@ -307,13 +308,16 @@ func (c *connection) shut(reset bool) {
 }
 
 // receive puts on the way whatever comes out of a socket, its end included. It reports whether there was any data.
-func (d direction) receive(from *net.TCPConn) (received bool) {
+func (c *connection) receive(d direction, from *net.TCPConn) (received bool) {
 	buffer := make([]byte, chunkBytes)
 	for {
 		n, err := from.Read(buffer)
 		if n > 0 {
 			d.link.count()
 			received = true
+		}
+		if n > 0 && d.replies && c.losesReply(n) {
+			return received
 		}
 		if n > 0 && !d.queue.push(chunk{data: bytes.Clone(buffer[:n]), due: d.link.due()}) {
 			return received
@@ -354,7 +358,7 @@ func (c *connection) deliver(d direction, to *net.TCPConn, opposite direction) {
 
 // pass brings one chunk to a socket, when the link lets it. Its error is the
 // socket's, or errHalfOpen.
-func (c *connection) pass(l *link, next chunk, to *net.TCPConn) error {
+func (c *connection) pass(l path, next chunk, to *net.TCPConn) error {
 	for {
 		n, ok := l.admit(c.ctx, next.due, len(next.data))
 		if !ok {

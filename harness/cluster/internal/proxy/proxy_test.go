@@ -317,7 +317,7 @@ func TestNoByteIsLostOrReordered(t *testing.T) {
 func TestDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const rounds = 1000
-		l := newLink()
+		l := path{link: newLink()}
 		l.set(cluster.Condition{Delay: 8 * time.Millisecond, Jitter: 4 * time.Millisecond})
 		took := make([]time.Duration, rounds)
 		var sum time.Duration

@@ -14,9 +14,9 @@ func (n *Network) Usage() map[cluster.Link]cluster.Usage {
 }
 
 // count records one packet.
-func (l *link) count() {
+func (l path) count() {
 	l.packets.Add(1)
-	if l.current.Load().Condition != (cluster.Condition{}) {
+	if l.state().Condition != (cluster.Condition{}) {
 		l.faulted.Add(1)
 	}
 }

@@ -29,10 +29,10 @@ func (s *Stack) ChangeAddress(name cluster.Node) (netip.Addr, error) {
 }
 
 // connect is like Network.Connect. The target is nil if its address has been vacated.
-func (s *Stack) connect(ctx context.Context, from cluster.Node, target *host, accept func(Stream) bool) (Stream, error) {
+func (s *Stack) connect(ctx context.Context, from cluster.Node, target *host, port uint16, accept func(Stream) bool) (Stream, error) {
 	if target == nil {
 		concurrently.Sleep(ctx, arpTimeout)
 		return nil, unix.EHOSTUNREACH
 	}
-	return s.network.Connect(ctx, from, target.name, accept)
+	return s.network.Connect(ctx, from, target.name, port, accept)
 }

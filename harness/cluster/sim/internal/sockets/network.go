@@ -21,7 +21,7 @@ const Never Moment = math.MaxInt64
 type Network interface {
 	// Connect opens a stream. When the request arrives, it calls accept with the far end; if that
 	// returns false, the error is ECONNREFUSED.
-	Connect(ctx context.Context, from, to cluster.Node, accept func(Stream) bool) (Stream, error)
+	Connect(ctx context.Context, from, to cluster.Node, port uint16, accept func(Stream) bool) (Stream, error)
 	// Pair returns both ends of a stream within one host. If it is instant, data takes no time to arrive.
 	Pair(host cluster.Node, instant bool) (near, far Stream)
 	// Send returns when a datagram arrives: never, once or twice. It may corrupt the payload.

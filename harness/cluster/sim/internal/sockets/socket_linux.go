@@ -174,7 +174,7 @@ func (s *socket) handshake(ctx context.Context, target *host) {
 	if served, direct := s.servedPort(to); direct && target != s.owner.host {
 		from, to = "", served
 	}
-	stream, err := stack.connect(ctx, from, target, func(far Stream) bool {
+	stream, err := stack.connect(ctx, from, target, to.Port(), func(far Stream) bool {
 		listener := target.receiver(unix.SOCK_STREAM, s.local, to)
 		if listener == nil || len(listener.incoming) >= backlog || stack.vacated[to.Addr()] {
 			return false

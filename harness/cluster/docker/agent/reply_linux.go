@@ -1,0 +1,174 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/florianl/go-nfqueue/v2"
+	"github.com/google/nftables"
+	"github.com/google/nftables/expr"
+	"github.com/mdlayher/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+// replyQueueNumber is far from the numbers of the links' queues, which count from 1.
+const replyQueueNumber = 60_000
+
+// A replyQueue sees the TCP segments from the peers for which there are holds. A reply is a segment with data for a
+// port on which this node does not listen.
+type replyQueue struct {
+	nf     *nfqueue.Nfqueue
+	cancel context.CancelFunc
+
+	mu        sync.Mutex
+	holds     []*replyHold
+	listening []uint16
+}
+
+type replyHold struct {
+	replyRequest
+	skipped map[netip.Addr]int
+
+	// These are set when the hold begins.
+	flow   flow
+	at     time.Time
+	bytes  int
+	packet uint32 // its ID in the queue
+	reset  []byte // replaces the packet; nil once it has
+}
+
+// holdReply answers a request. It has a chain of its own, so that a link's condition applies too.
+func (l *links) holdReply(request replyRequest) (_ *lostReply, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case l.undone:
+		return nil, errors.New("the agent is shutting down")
+	case l.queue == nil:
+		return nil, errors.New(l.lacks[cluster.DelayFault])
+	case l.replies == nil:
+		if l.replies, err = openReplyQueue(l.fail); err != nil {
+			return nil, err
+		}
+	}
+	lost, peers := l.replies.update(request)
+	if len(request.Peers) == 0 && !request.Release {
+		return lost, nil
+	}
+	rules := xslices.Map(peers, func(peer netip.Addr) rule {
+		return slices.Concat(fromPeer(peer), protocol(expr.CmpOpEq, tcp), l.queue(replyQueueNumber))
+	})
+	l.touched = true
+	return lost, l.nft.transact(func(conn *nftables.Conn) { replaceChain(conn, tableName, "replies", nftables.ChainHookInput, rules) })
+}
+
+func openReplyQueue(fail func(error)) (*replyQueue, error) {
+	nf, err := nfqueue.Open(&nfqueue.Config{
+		NfQueue: replyQueueNumber, AfFamily: unix.AF_INET, Copymode: nfqueue.NfQnlCopyPacket,
+		MaxPacketLen: math.MaxUint16, MaxQueueLen: maxHeld, Flags: nfqueue.NfQaCfgFlagFailOpen,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("nfqueue: %w", err)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	q := &replyQueue{nf: nf, cancel: cancel}
+	err = errors.Join(nf.SetOption(netlink.NoENOBUFS, true), nf.Con.SetReadBuffer(receiveBuffer))
+	if err == nil {
+		err = nf.RegisterWithErrorFunc(ctx, q.arrive, afterQueueError(ctx, fail))
+	}
+	if err != nil {
+		q.close()
+		return nil, fmt.Errorf("nfqueue: %w", err)
+	}
+	return q, nil
+}
+
+// close does nothing if q is nil.
+func (q *replyQueue) close() {
+	if q != nil {
+		q.cancel()
+		_ = q.nf.Close() // The kernel drops what is still queued.
+	}
+}
+
+// update applies a request, and returns the reply that its hold has taken and the peers of all holds.
+func (q *replyQueue) update(request replyRequest) (lost *lostReply, peers []netip.Addr) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(request.Peers) > 0 {
+		q.listening = xslices.Map(listeners(), netip.AddrPort.Port)
+		q.holds = append(q.holds, &replyHold{replyRequest: request, skipped: map[netip.Addr]int{}})
+	}
+	if i := slices.IndexFunc(q.holds, func(h *replyHold) bool { return h.Hold == request.Hold }); i >= 0 {
+		h := q.holds[i]
+		if peer := h.flow.peer.Addr(); peer.IsValid() {
+			lost = &lostReply{Peer: peer, Bytes: h.bytes, Skipped: h.skipped[peer], Ago: time.Since(h.at)}
+		}
+		if request.Release {
+			q.sendReset(h)
+			q.holds = slices.Delete(q.holds, i, i+1)
+		}
+	}
+	return lost, xslices.Distinct(xslices.FlatMap(q.holds, func(h *replyHold) []netip.Addr { return h.Peers }))
+}
+
+// sendReset ends the hold's connection, if it has one. The error of a verdict means that the queue is gone, which its
+// reader reports.
+func (q *replyQueue) sendReset(h *replyHold) {
+	if h.reset != nil {
+		_ = q.nf.SetVerdictWithOption(h.packet, nfqueue.NfAccept, nfqueue.WithAlteredPacket(h.reset))
+		h.reset = nil
+	}
+}
+
+func (q *replyQueue) arrive(news nfqueue.Attribute) int {
+	if news.PacketID == nil || news.Payload == nil {
+		return 0
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	f, size, ok := parseSegment(*news.Payload)
+	verdict := nfqueue.NfAccept
+	switch {
+	case !ok:
+	case slices.ContainsFunc(q.holds, func(h *replyHold) bool { return h.reset != nil && h.flow == f }):
+		verdict = nfqueue.NfDrop
+	case size > 0 && !slices.Contains(q.listening, f.port):
+		if h := q.match(f); h != nil {
+			h.flow, h.at, h.bytes, h.packet, h.reset = f, time.Now(), size, *news.PacketID, asReset(*news.Payload)
+			if h.Cut {
+				q.sendReset(h)
+			}
+			return 0
+		}
+	}
+	_ = q.nf.SetVerdict(*news.PacketID, verdict) // See sendReset.
+	return 0
+}
+
+// match counts a reply, and returns the hold that begins with it, or nil. A connection that has been reset sends none.
+func (q *replyQueue) match(f flow) *replyHold {
+	if slices.ContainsFunc(q.holds, func(h *replyHold) bool { return h.flow == f }) {
+		return nil
+	}
+	for _, h := range q.holds {
+		switch peer := f.peer.Addr(); {
+		case !h.at.IsZero() || !slices.Contains(h.Peers, peer):
+		case h.Skip > 0:
+			h.Skip--
+			h.skipped[peer]++
+		default:
+			return h
+		}
+	}
+	return nil
+}
