@@ -68,6 +68,7 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate, Secrets: r.secrets,
 		Calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),
 		Workload:    r.Workload.Name(), Kinds: r.kinds, KeyPrefix: r.keyPrefix, LeaderOnly: r.Target.LeaderOnly,
+		Roles:      r.layout.Roles,
 		TCPBackoff: backoff.Applies(r.World.Name()),
 		Sparing:    r.sparesOperations(),
 		Observers:  r.observerCount(), RoutesUpdates: r.heartbeat() != nil,
@@ -90,9 +91,6 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 	}
 	if r.aging.Ages {
 		config.KeyPrefix = aging.KeyPrefix
-	}
-	if len(r.Target.Roles) > 0 {
-		config.Servers, config.Roles = r.layout.serving, r.layout.roles
 	}
 	r.load = load.New(config, sessions)
 	r.pacer.load = r.load

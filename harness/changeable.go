@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/world/portlinks"
 )
 
 // changeable returns why no node can join or leave, or nil.
@@ -20,19 +21,31 @@ func (t *Trial) changeable() error {
 		return fmt.Errorf("membership changes are not supported: target %s does not define Join, Leave and Members", t.Target.Name)
 	case t.Target.MembersIn != "" && !slices.Contains(strings.Split(t.Target.MembersIn, ","), t.World.Name()):
 		return fmt.Errorf("membership changes are not supported here: target %s supports them only in the %s world", t.Target.Name, strings.ReplaceAll(t.Target.MembersIn, ",", " or "))
-	case len(t.Target.Roles) > 0:
-		return fmt.Errorf("membership changes are not supported: the nodes of %s have roles", t.Target.Name)
+	case len(t.Target.Roles) > 0 && t.Target.MembersRole == "":
+		return fmt.Errorf("membership changes are not supported: the nodes of %s have roles; name the one that changes in members.role, or MembersRole in Go", t.Target.Name)
 	}
 	return nil
+}
+
+// spares returns the nodes that may join: enough to replace every member that may leave, and to add two more.
+func (t *Trial) spares() []cluster.Node {
+	if !slices.Contains(t.needs(), cluster.MembersFault) || t.changeable() != nil {
+		return nil
+	}
+	members := len(t.layout.With(t.Target.MembersRole, cluster.Names(t.Nodes)))
+	return cluster.Names(min(t.Nodes+members+2, cluster.MaxNodes))[t.Nodes:]
 }
 
 // Supports returns nil if the trial can inject faults of this kind, and otherwise the reason. That depends on the
 // world and, for faults such as membership changes, on the target.
 func (t Trial) Supports(ctx context.Context, fault cluster.Fault) error {
 	t.World = cmp.Or(t.World, t.Target.World)
+	port, ofPort := portlinks.PortOf(fault)
 	switch {
 	case t.World == nil:
 		return errors.New("the trial has no world")
+	case ofPort:
+		return t.canLimitTo(port)
 	case fault == cluster.MembersFault:
 		return t.changeable()
 	case fault == cluster.AddressFault:

@@ -85,10 +85,15 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		w.lost(node, fmt.Sprintf("ended (%s) after the simulation refused %s; test it in real time, or turn that feature off", status, refused))
 		return
 	}
+	if layout := w.trial.layout; layout.IsDependency(node) {
+		last := w.trial.secrets.Mask(strings.Join(append([]string{status}, told...), " | "))
+		w.lost(node, fmt.Sprintf("exited by itself (%s); its role %s is a dependency, so that says nothing about the system under test", last, layout.Roles[node]))
+		return
+	}
 	w.crashes++
 	w.quoted[node] = append(w.quoted[node], words[:len(told)]...)
 	w.trial.tell("%s exited unexpectedly: %s", node, strings.Join(append([]string{status}, told...), " | "))
-	event := history.Event{Type: history.Crash, Nodes: []string{node}, Detail: status, Reason: w.trial.secrets.Mask(strings.Join(told, "\n"))}
+	event := history.Event{Type: history.Crash, Nodes: []string{node}, Role: w.trial.layout.Roles[node], Detail: status, Reason: w.trial.secrets.Mask(strings.Join(told, "\n"))}
 	if w.record == nil {
 		w.pending = append(w.pending, event)
 		return

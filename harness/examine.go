@@ -47,6 +47,8 @@ type Examination struct {
 	// the first of these.
 	Killed cluster.Node
 	Return time.Duration // until it answered again; 0 if it did not
+	// Restarted are the nodes that were restarted before that: one of each other role.
+	Restarted []cluster.Node
 	// Linked is why faults of links would not separate the nodes, if that was seen.
 	Linked  error
 	Crashes []history.Event // of nodes that ended by themselves
@@ -188,6 +190,9 @@ func (e *examiner) restart(ctx context.Context) error {
 	}
 	if slices.Contains(e.Serving, e.Leader) { // of others, no client learns whether they are back
 		e.Killed = e.Leader
+	}
+	if err := e.restartOtherRoles(ctx); err != nil {
+		return err
 	}
 	e.tell("killing and restarting %s …", e.Killed)
 	if err := e.cluster.Kill(ctx, e.Killed); err != nil {

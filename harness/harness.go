@@ -227,6 +227,9 @@ type Target struct {
 	Join, Leave func(context.Context, cluster.Cluster, cluster.Node) error
 	// Members returns who makes up the cluster, as this node believes.
 	Members func(context.Context, cluster.Cluster, cluster.Node) ([]cluster.Node, error)
+	// MembersRole is the role whose nodes join and leave, which a target with roles must name. The Cluster that Join,
+	// Leave and Members get has only those nodes.
+	MembersRole string
 	// MembersIn names the only worlds in which nodes can join and leave, separated by commas; empty if they can in all.
 	MembersIn string
 	// LogPatterns are of lines that no log may have, besides those of a Go
@@ -405,6 +408,10 @@ type Stage struct {
 	// Leader returns the node that leads now; nil if the system has no leader,
 	// ever. An error is a reason to skip a fault that needs one.
 	Leader func(context.Context) (cluster.Node, error)
+	// Leaders returns the nodes that lead now, in all roles and shards. It may be nil.
+	Leaders func(context.Context) ([]cluster.Node, error)
+	// Roles are the target's.
+	Roles []Role
 	// LeaderTimeout is how long a call of Leader may need. It is zero if 200 ms is enough.
 	LeaderTimeout time.Duration
 	// Pace, if not nil, adapts a schedule to the speed of the system. A Nemesis calls it from one

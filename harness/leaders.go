@@ -43,7 +43,8 @@ type leaderAnswer struct {
 // A leaderQuery is the trial's one way to find out who leads, whatever the source. It makes one call
 // at a time.
 type leaderQuery struct {
-	source leaderSource
+	source   leaderSource
+	together func(a, b cluster.Node) bool // whether two nodes are in one group
 	// timeout is the user's limit for a query, or zero, and describe names a limit in messages.
 	timeout  time.Duration
 	describe func(time.Duration) string
@@ -71,7 +72,7 @@ type prefetched struct {
 // outside a simulation would stop virtual time.
 func newLeaderQuery(t *Trial, source leaderSource) *leaderQuery {
 	return &leaderQuery{
-		source: source, timeout: t.Timeouts.Leader, slow: t.Timeouts.Leader,
+		source: source, together: t.layout.Together, timeout: t.Timeouts.Leader, slow: t.Timeouts.Leader,
 		describe: func(limit time.Duration) string { return t.describeTimeout("Leader", limit) },
 		answered: func(time.Duration, []pacing.Leadership) {},
 		calling:  make(chan struct{}, 1), rand: random(t.Seed, MaxConcurrency+1),
@@ -124,6 +125,20 @@ func (q *leaderQuery) leader(ctx context.Context) (cluster.Node, error) {
 	shard := claims[q.rand.IntN(len(claims))].Shard
 	q.mu.Unlock()
 	return claims[slices.IndexFunc(claims, func(claim pacing.Leadership) bool { return claim.Shard == shard })].Node, nil
+}
+
+// all implements Stage.Leaders. Of the claims to one shard, only that of the highest term counts.
+func (q *leaderQuery) all(ctx context.Context) (leaders []cluster.Node, err error) {
+	answer, err := q.ask(ctx, cmp.Or(q.timeout, max(q.slow, minLeaderTimeout)), false)
+	for _, claim := range answer.claims {
+		newest := answer.claims[slices.IndexFunc(answer.claims, func(other pacing.Leadership) bool {
+			return other.Shard == claim.Shard && q.together(other.Node, claim.Node)
+		})]
+		if claim.Term == newest.Term {
+			leaders = append(leaders, claim.Node)
+		}
+	}
+	return leaders, err
 }
 
 // prefetch makes a prompt query whose result also answers a call of leader that follows at once.

@@ -46,8 +46,6 @@ func (a availability) livenessPossible(ctx context.Context) error {
 	switch {
 	case a.trial.policy().Available() == "":
 		return fmt.Errorf("%s does not claim to be available with a majority (Claim.Available)", a.trial.Target)
-	case len(a.trial.Target.Roles) > 0:
-		return fmt.Errorf("the nodes of %s have roles, so a majority of them may not be a quorum", a.trial.Target.Name)
 	case ctx.Err() != nil:
 		return errors.New("the trial stopped early")
 	case changing:

@@ -34,7 +34,7 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery) {
 		Began: began, Extends: p.trial.automatic.duration, Allowance: p.trial.Duration - DefaultDuration,
 		Limit: p.trial.failoverTimeout(), LimitText: p.trial.describeTimeout("Failover", p.trial.failoverTimeout()),
 		Recovery: p.recoveryTimeout, Timeout: p.trial.Timeout, Waits: p.trial.Waits, Kinds: p.trial.kinds(),
-		HasLeader: p.leaders != nil, NoFailover: p.trial.Target.NoFailover,
+		Stateless: p.trial.frontNodes(), HasLeader: p.leaders != nil, NoFailover: p.trial.Target.NoFailover,
 		Cuts: slices.Contains(p.trial.needs(), cluster.CutFault), Observe: !p.trial.isVirtual(),
 	})
 	if p.leaders != nil {
@@ -137,9 +137,18 @@ func (p *faultPacer) recordFault(ctx context.Context, event history.Event, polli
 		event.Leader = pacer.Healed(p.load.Recorder.Now(), event)
 	}
 	p.load.Note(event)
-	if event.Type == history.Inject && pacer.Injected(p.load.Recorder.Now(), event, len(p.load.Members.Nodes())) && p.leaders != nil {
+	if event.Type == history.Inject && pacer.Injected(p.load.Recorder.Now(), event, p.peers(event)) && p.leaders != nil {
 		polling.Go(func() { pollLeaders(ctx, p.leaders, func() bool { return pacer.AwaitsLeader(event.Fault) }) })
 	}
+}
+
+// peers returns the number of nodes that could take over from the fault's victims, including those.
+func (p *faultPacer) peers(fault history.Event) int {
+	members := p.load.Members.Nodes()
+	if len(fault.Nodes) == 0 {
+		return len(members)
+	}
+	return len(p.trial.layout.GroupOf(fault.Nodes[0], members).Nodes)
 }
 
 // pollLeaders queries the leaders while that is wanted. The pause grows with the time spent and with

@@ -263,11 +263,11 @@ func (r *run) play(trial, clean context.Context, endPhase func(cause error)) (he
 		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.availability.liveness(clean),
 		Record: func(event history.Event) { r.pacer.recordFault(ctx, event, &polling) },
 
-		Maintenance: r.Target.Maintenance, Serves: r.load.Serves, Updated: r.load.Updated, CaughtUp: r.caughtUp,
+		Roles: r.Target.Roles, Maintenance: r.Target.Maintenance, Serves: r.load.Serves, Updated: r.load.Updated, CaughtUp: r.caughtUp,
 		AwaitsFailover: func(fault int) bool { return r.pacer.current.Load().AwaitsFailover(r.recorder.Now(), fault) },
 	}
 	if r.leaders != nil {
-		stage.Leader, stage.LeaderTimeout = r.leaders.leader, r.leaders.slow
+		stage.Leader, stage.Leaders, stage.LeaderTimeout = r.leaders.leader, r.leaders.all, r.leaders.slow
 	}
 	if focus := r.load.Focus; focus != nil {
 		stage.Announce = func(in time.Duration) { focus.Expect(r.recorder.Now() + in) }

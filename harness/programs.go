@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
@@ -119,7 +120,7 @@ func (p *programs) buildPackages(progress func(string)) (err error) {
 			programs = append(programs, next)
 		}
 	}
-	if len(programs) > 0 {
+	if len(programs) > 0 && p.trial.World.Name() != choice.Docker { // which builds them for its containers
 		p.aside(func(ctx context.Context) {
 			for _, program := range programs {
 				if program.Package == "" { // an upgrade to an executable

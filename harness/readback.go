@@ -44,7 +44,7 @@ func (r *run) readBack(ctx context.Context, f finalReads, settled, repeatable bo
 	}
 	repeatable = repeatable && r.load.FreezeAnswers()
 	// A node may erase its files when it starts, so one is examined beforehand. Copying all would take too long.
-	nodes := r.members.Nodes()
+	nodes := r.layout.Tested(r.members.Nodes())
 	durable := kept || syncs || !counted && repeatable && r.wroteLatestUpdates(ctx, nodes[:1])
 	event := history.Event{Type: history.Restart}
 	switch timeout := r.recoveryTimeout() + r.settleTimeout(); {
@@ -106,13 +106,13 @@ func (r *run) wroteLatestUpdates(ctx context.Context, nodes []cluster.Node) bool
 	})
 }
 
-// restart kills all nodes and starts them again. If the final reads are repeatable, it waits for each node
+// restart kills all nodes under test and starts them again. If the final reads are repeatable, it waits for each node
 // to answer one.
 func (r *run) restart(ctx context.Context, f finalReads, repeatable bool) history.Event {
 	if r.Age > 0 { // the nemesis may have no kills, so the nodes get as long to save their data as in aging
 		concurrently.Sleep(ctx, aging.Pause)
 	}
-	nodes, event := r.members.Nodes(), history.Event{Type: history.Restart}
+	nodes, event := r.layout.Tested(r.members.Nodes()), history.Event{Type: history.Restart}
 	limit := r.recoveryTimeout()
 	if r.Timeouts.Recovery == 0 && !r.isVirtual() { // a real node may need long to start
 		limit = r.atMost(max(limit, r.startTimeout()), finalReserve+checkReserve+closeReserve)

@@ -2,11 +2,17 @@ package harness
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
+	"github.com/rashomon-io/rashomon/internal/world/portlinks"
 )
 
 // A Role is what some nodes of a system are and others are not, such as a router.
@@ -17,19 +23,24 @@ type Role struct {
 	// other role has; this may be one role's only.
 	Count func(nodes int) int
 	// Serves means that clients are opened for the nodes of this role. If no role says
-	// so, they are opened for every node.
+	// so, they are opened for every node that is not a dependency.
 	Serves bool
+	// Dependency means that the nodes are not under test, as a database behind the system's servers is not. Unless a fault
+	// names them, they are only cut off, slowed, paused and stopped gracefully. If one exits, the trial ends with an error.
+	Dependency bool
+	// Port, if not 0, replaces Services.Port for these nodes. The process world has no fixed ports.
+	Port int
 	// Ready, if not nil, returns nil once the nodes of this role, and of the roles before
 	// it, are what the next role's need at their start. It is called as Target.Ready is,
-	// within the same start timeout.
+	// within the same start timeout. By default, a dependency is ready when its nodes listen.
 	Ready func(context.Context, cluster.Cluster) error
 }
 
 // A layout is what the roles make of the nodes.
 type layout struct {
-	roles   map[cluster.Node]string
-	serving []cluster.Node
-	stages  []stage
+	topology.Topology // It includes the nodes that may join.
+	serving           []cluster.Node
+	stages            []stage
 }
 
 // A stage is nodes that are started together, and what is then waited for.
@@ -40,47 +51,102 @@ type stage struct {
 }
 
 // layOut gives so many nodes their roles: the first ones the first role, and so on.
-func (t Target) layOut(count int) (layout, error) {
+func (t Target) layOut(count int) (all layout, err error) {
 	left := cluster.Names(count)
 	const whole = "the target's Ready"
-	if len(t.Roles) == 0 {
+	if len(t.Roles) == 0 && t.MembersRole == "" {
 		return layout{serving: left, stages: []stage{{left, whole, t.Ready}}}, nil
+	}
+	if err := t.validateRoles(); err != nil {
+		return all, err
 	}
 	shares, err := t.shares(count)
 	if err != nil {
-		return layout{}, err
+		return all, err
 	}
-	all := layout{roles: map[cluster.Node]string{}}
-	anyServe := false
+	all.Roles = map[cluster.Node]string{}
+	anyServes := slices.ContainsFunc(t.Roles, func(r Role) bool { return r.Serves })
 	for i, role := range t.Roles {
 		nodes := left[:shares[i]]
 		left = left[shares[i]:]
 		for _, node := range nodes {
-			all.roles[node] = role.Name
+			all.Roles[node] = role.Name
 		}
-		if role.Serves {
-			anyServe = true
-			all.serving = append(all.serving, nodes...)
+		if role.Dependency {
+			all.Dependencies = append(all.Dependencies, role.Name)
+		} else if role.Serves || !anyServes {
+			all.Serving, all.serving = append(all.Serving, role.Name), append(all.serving, nodes...)
 		}
-		all.stages = append(all.stages, stage{nodes, "the Ready function of role " + role.Name, role.ready()})
+		all.stages = append(all.stages, stage{nodes, "the Ready function of role " + role.Name, role.ready(nodes, t.Ports)})
 	}
 	all.stages = append(all.stages, stage{nil, whole, t.Ready})
-	if !anyServe {
-		all.serving = cluster.Names(count)
-	}
 	if len(all.serving) == 0 {
 		return layout{}, fmt.Errorf("trial: none of the %d nodes of %s has a role that serves clients", count, t)
 	}
 	return all, nil
 }
 
-// ready is Ready whose errors name the role.
-func (r Role) ready() func(context.Context, cluster.Cluster) error {
-	if r.Ready == nil {
+func (t Target) validateRoles() error {
+	for _, role := range t.Roles {
+		switch {
+		case role.Dependency && role.Serves:
+			return fmt.Errorf("trial: role %s of %s is a dependency, so it cannot serve the clients", role.Name, t)
+		case role.Port < 0 || role.Port > math.MaxUint16:
+			return fmt.Errorf("trial: invalid port %d of role %s (want 1 to %d)", role.Port, role.Name, math.MaxUint16)
+		}
+	}
+	if t.MembersRole != "" && !slices.ContainsFunc(t.Roles, func(r Role) bool { return r.Name == t.MembersRole && !r.Dependency }) {
+		return fmt.Errorf("trial: the members of %s cannot change in %q, which is no role under test", t, t.MembersRole)
+	}
+	return nil
+}
+
+// withRolePorts returns the services with the main port of each node whose role has its own.
+func (t *Trial) withRolePorts(services cluster.Services) cluster.Services {
+	hosts := map[string]cluster.Host{}
+	maps.Copy(hosts, services.Hosts)
+	for node, name := range t.layout.Roles {
+		port := t.Target.Roles[slices.IndexFunc(t.Target.Roles, func(r Role) bool { return r.Name == name })].Port
+		if port == 0 {
+			continue
+		}
+		host, ports := hosts[node], map[string]int{}
+		maps.Copy(ports, host.Ports)
+		ports[""], host.Ports = port, ports
+		hosts[node], services.Hosts = host, hosts
+	}
+	return services
+}
+
+// canLimitTo returns nil if faults of links can be limited to the named port.
+func (t *Trial) canLimitTo(port string) error {
+	if _, attached := t.World.(cluster.Standing); attached {
+		return errors.New("the faults of an attached cluster cannot be limited to one port")
+	}
+	if names := append([]string{portlinks.Main}, t.Target.Ports...); !slices.Contains(names, port) {
+		return fmt.Errorf("%s has no port %q (it has: %s)", t.Target.Name, port, strings.Join(names, ", "))
+	}
+	return nil
+}
+
+// ready returns the readiness check of the role's nodes, whose errors name the role, or nil.
+func (r Role) ready(nodes []cluster.Node, ports []string) func(context.Context, cluster.Cluster) error {
+	check := r.Ready
+	if check == nil && r.Dependency {
+		check = func(ctx context.Context, c cluster.Cluster) error {
+			return concurrently.Each(nodes, func(node cluster.Node) error {
+				if !listensOnAny(ctx, c, node, ports) {
+					return fmt.Errorf("%s accepts no connections", node)
+				}
+				return nil
+			})
+		}
+	}
+	if check == nil {
 		return nil
 	}
 	return func(ctx context.Context, c cluster.Cluster) error {
-		if err := r.Ready(ctx, c); err != nil {
+		if err := check(ctx, c); err != nil {
 			return fmt.Errorf("role %s: %w", r.Name, err)
 		}
 		return nil
@@ -116,4 +182,12 @@ func (t Target) shares(count int) ([]int, error) {
 		return nil, fmt.Errorf("trial: the roles of %s (%s) do not add up to the trial's %d nodes", t, strings.Join(told, ", "), count)
 	}
 	return shares, nil
+}
+
+// frontNodes returns the serving nodes of a system that has other groups behind them.
+func (t *Trial) frontNodes() []cluster.Node {
+	if len(t.layout.serving) == t.Nodes {
+		return nil
+	}
+	return t.layout.serving
 }

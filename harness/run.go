@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/logtimes"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/inputs"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
@@ -163,6 +164,9 @@ func (r *run) build(ctx context.Context, env *runenv.Env) error {
 	for _, note := range r.Target.Notes {
 		r.tell("%s", note)
 	}
+	if fixed := slices.IndexFunc(r.Target.Roles, func(role Role) bool { return role.Port != 0 }); fixed >= 0 && r.World.Name() == choice.Process {
+		return fmt.Errorf("role %s has a fixed port, which local processes cannot have; use the netns, docker or sim world", r.Target.Roles[fixed].Name)
+	}
 	r.watch = newWatch(r.Trial, r.guard, logsIn(r.files))
 	progress := func(step string) { r.tell("%s", step) }
 	programs := &programs{trial: r.Trial, guard: r.guard, aside: r.aside, versions: r.versions, redactor: r.redactor}
@@ -170,12 +174,12 @@ func (r *run) build(ctx context.Context, env *runenv.Env) error {
 		return fmt.Errorf("install %s: %w", r.Target, err)
 	}
 	r.members = membership.New(membership.Config{
-		Nodes: r.Nodes, Serving: r.layout.serving, Workers: r.Concurrency, Logs: logsIn(r.files), Env: env,
-		Changes: slices.Contains(r.needs(), cluster.MembersFault) && r.changeable() == nil,
+		Nodes: r.Nodes, Topology: r.layout.Topology, Workers: r.Concurrency, Logs: logsIn(r.files), Env: env,
+		Spares: r.spares(), Role: r.Target.MembersRole,
 	})
 	programs.members, r.watch.members, r.programs = r.members, r.members, programs
 	all, err := r.World.Build(ctx, cluster.Spec{
-		Nodes: cluster.Names(r.Nodes + len(r.members.Spares())), Roles: r.layout.roles, Ports: r.Target.Ports, Services: r.services(),
+		Nodes: cluster.Names(r.Nodes + len(r.members.Spares())), Roles: r.layout.Roles, Ports: r.Target.Ports, Services: r.services(),
 		Program: programs.program, Faults: r.needs(), Logs: filepath.Join(r.files, history.LogsDir),
 		Exited: r.watch.exited, Lost: r.watch.lost, Stormed: r.watch.stormed, Progress: progress, SyncTime: cmp.Or(r.SyncTime, DefaultSyncTime),
 	})
@@ -290,7 +294,7 @@ func (r *run) collect(ctx context.Context) error {
 	recordUntested(r.members.Cluster, r.recorder)
 	r.endDeterminism()
 	r.evidence.SearchLogs(ctx, slices.Concat(DefaultLogPatterns, r.Target.LogPatterns), r.Target.Claim, func(node cluster.Node, line string) bool {
-		return r.watch.quotes(node, line) || stacks.Has(node, line)
+		return r.layout.IsDependency(node) || r.watch.quotes(node, line) || stacks.Has(node, line)
 	})
 	r.evidence.KeepLogs(ctx)
 	return cmp.Or(r.failure(ctx), r.prober.Write(catchUp), writeDeviations(r.members.Cluster, r.recorder, r.Dir))

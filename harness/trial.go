@@ -152,6 +152,11 @@ func (t *Trial) complete(ctx context.Context) error {
 	if t.layout, err = t.Target.layOut(t.Nodes); err != nil {
 		return err
 	}
+	for _, spare := range t.spares() {
+		if t.layout.Roles != nil {
+			t.layout.Roles[spare] = t.Target.MembersRole
+		}
+	}
 	t.Concurrency = cmp.Or(t.Concurrency, t.defaultConcurrency())
 	if t.Concurrency < 1 || t.Concurrency > MaxConcurrency {
 		return fmt.Errorf("trial: invalid client count %d (want 1 to %d)", t.Concurrency, MaxConcurrency)
@@ -191,7 +196,7 @@ func (t *Trial) canInject(ctx context.Context, progress *live.Display) error {
 		}
 	}
 	defer progress.Time(t.Target.String()+": checking which faults can be injected", "%.0f s so far …")()
-	if err := t.Nemesis.Possible(ctx, changeable{t.World, t}, cluster.Names(t.Nodes), t.layout.roles); err != nil {
+	if err := t.Nemesis.Possible(ctx, changeable{t.World, t}, cluster.Names(t.Nodes), t.layout.Roles); err != nil {
 		return fmt.Errorf("nemesis %q cannot inject any fault: %w", t.Nemesis.Name(), err)
 	}
 	return nil
@@ -239,7 +244,11 @@ func (t *Trial) needs() []cluster.Fault {
 	if t.Nemesis == nil {
 		return nil
 	}
-	return t.Nemesis.Needs()
+	needs := t.Nemesis.Needs()
+	if len(t.layout.Dependencies) > 0 && slices.Contains(needs, cluster.KillFault) {
+		return append(slices.Clip(needs), cluster.StopFault) // which takes its place there
+	}
+	return needs
 }
 
 // harmsDisks returns whether there may be faults of disks.

@@ -32,7 +32,7 @@ func (r *run) inWorldTime(ctx context.Context, do func(context.Context)) error {
 // services returns the target's services. A simulation gives programs addresses of their own only if they have a fixed
 // port, as they have in the netns world.
 func (r *run) services() cluster.Services {
-	services := r.Target.Services
+	services := r.withRolePorts(r.Target.Services)
 	if own := r.Target.World; r.isVirtual() && own != nil && own.Name() == choice.Netns {
 		services.Port = cmp.Or(services.Port, choice.UsualPort)
 	}

@@ -25,7 +25,7 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 	if f.shape.rolls && len(order) == 0 {
 		return errors.New("the node has left the cluster")
 	}
-	if members := len(p.stage.Cluster.Nodes()); members < f.shape.AtLeast {
+	if members := len(p.peers(*f)); !f.scope.fits(f.shape, p.stage.Cluster.Nodes()) {
 		return fmt.Errorf("%s needs at least %d nodes, but the cluster has %d", f.shape.Name, f.shape.AtLeast, members)
 	}
 	if f.timing.Hold > 0 {
@@ -47,13 +47,10 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 		}
 		p.lastLeader = f.leader
 		order = f.shape.place(f.leader, order)
-	case f.shape.role != "":
-		i := slices.IndexFunc(order, func(node cluster.Node) bool { return p.stage.Cluster.Role(node) == f.shape.role })
-		order = slices.Insert(without(order, []cluster.Node{order[i]}), 0, order[i]) // there is one, or it would not be possible
 	case f.shape.writer:
 		order = slices.Insert(without(order, []cluster.Node{f.sighting.node}), 0, f.sighting.node)
 	case f.family == &upgrade && len(f.order) > 0:
-		due, err := p.stage.Versions.Due(order)
+		due, err := p.stage.Versions.Due(p.topology.Tested(order))
 		if err != nil {
 			return err
 		}
@@ -64,7 +61,11 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 	if f.shape.atSite && f.family == &eio && !f.sighting.stopped.site.Kind.IsFile() {
 		return fmt.Errorf("only a call on a file can fail, and %s was %s", f.sighting.node, f.sighting.line)
 	}
-	f.hit = f.shape.Choose(order)
+	f.hit = f.scope.choose(f.shape, order)
+	if err := f.spareDependencies(p.topology); err != nil {
+		return err
+	}
+	f.victimRole = p.topology.RoleOf(f.hit.Nodes)
 	f.classify(cmp.Or(f.leader, f.found))
 	if f.family == &transfer {
 		if err := p.aimTransfer(ctx, f); err != nil {
@@ -72,6 +73,14 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 		}
 	}
 	return p.narrow(f)
+}
+
+// peers returns the members among which the fault chooses.
+func (p *player) peers(f fault) []cluster.Node {
+	if f.scope.nodes == nil {
+		return p.stage.Cluster.Nodes()
+	}
+	return p.present(f.scope.nodes)
 }
 
 // place returns the order with the leader where the shape expects it.

@@ -23,7 +23,7 @@ func (p pick) inBackground() bool {
 
 // planShared plans the words that share the interval. Background words do not change the faults of
 // the others. If there are no others, they take the slots themselves.
-func (s Schedule) planShared(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) ([]fault, []history.Event) {
+func (s Schedule) planShared(nodes []cluster.Node, roles *roleLayout, duration time.Duration, rng *rand.Rand) ([]fault, []history.Event) {
 	foreground, background := s, s
 	foreground.picks = slices.DeleteFunc(slices.Clone(s.picks), pick.inBackground)
 	background.picks = slices.DeleteFunc(slices.Clone(s.picks), func(p pick) bool { return !p.inBackground() })
@@ -40,7 +40,7 @@ func (s Schedule) planShared(nodes []cluster.Node, roles map[cluster.Node]string
 
 // planBackground plans one fault that begins during each foreground fault and ends during a later
 // one. The foreground faults thus meet both clocks that have long been wrong and clocks that change.
-func planBackground(decks []*deck, foreground []fault, nodes []cluster.Node, duration time.Duration, rng *rand.Rand) (faults []fault) {
+func planBackground(decks []*rotation, foreground []fault, nodes []cluster.Node, duration time.Duration, rng *rand.Rand) (faults []fault) {
 	times := make([]time.Duration, len(foreground))
 	var last time.Duration // after which a fault would hide how long the system takes to recover
 	for i, f := range foreground {
@@ -68,7 +68,7 @@ func (p *player) leaderFor(ctx context.Context, f fault) (cluster.Node, error) {
 	if !f.background {
 		return p.awaitLeader(ctx, f)
 	}
-	members := p.stage.Cluster.Nodes()
+	members := p.peers(f)
 	for _, other := range slices.Backward(p.others(0)) {
 		if !other.background && slices.Contains(members, other.leader) {
 			return other.leader, nil

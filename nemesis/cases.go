@@ -69,6 +69,35 @@ func (s Schedule) caseCards(nodes []cluster.Node) (round []caseCard) {
 	return round
 }
 
+// roleCases returns the cases of a system with several groups of nodes: one node of each cut off, and then one killed.
+// That is the leader if the group has one, and the first such group also has a follower cut off.
+func (s Schedule) roleCases(nodes []cluster.Node, layout *roleLayout) (round []caseCard) {
+	if layout == nil || len(layout.Groups(nodes)) == 1 {
+		return nil
+	}
+	var follower []caseCard
+	for _, family := range []string{partition.Name, kill.Name} {
+		all := xslices.Filter(s.disruptions(family, nodes), func(c card) bool { return c.selector == selector{} })
+		for _, g := range layout.Groups(nodes) {
+			cards := xslices.FilterMap(all, func(c card) (card, bool) {
+				if c.scope = (scope{nodes: g.Nodes}); c.family.Cuts {
+					c.scope.others = without(nodes, g.Nodes)
+				}
+				return c.inGroup(g)
+			})
+			if len(g.Nodes) == 1 || len(among(layout.leaders, g.Nodes)) == 0 {
+				round = append(round, aimedAt(cases.Unaimed, cards, []string{"one"})...)
+				continue
+			}
+			round = append(round, aimedAt(cases.Leader, cards, []string{"leader", "one"})...)
+			if follower == nil && family == partition.Name {
+				follower = aimedAt(cases.Follower, cards, []string{"follower", "one"})
+			}
+		}
+	}
+	return append(round, follower...)
+}
+
 // disruptions returns the family's faults that take nodes away or cut them off, and have no times of their own.
 func (s Schedule) disruptions(family string, nodes []cluster.Node) (cards []card) {
 	for _, p := range s.picks {
@@ -117,9 +146,13 @@ func turns(round []caseCard, nodes []cluster.Node) (more []caseCard) {
 func (c caseCard) victims(nodes []cluster.Node) int { return max(1, len(c.shape.Choose(nodes).Nodes)) }
 
 // planCases returns the cases, an event for each that is left out, and when the last rest ends.
-func (s Schedule) planCases(stage harness.Stage) (faults []fault, skipped []history.Event, end time.Duration) {
+func (s Schedule) planCases(stage harness.Stage, layout *roleLayout) (faults []fault, skipped []history.Event, end time.Duration) {
 	nodes, rng := stage.Cluster.Nodes(), stage.Rand
-	round := xslices.Filter(s.caseCards(nodes), func(c caseCard) bool { return c.possible(c.shape, nodes, rolesOf(stage.Cluster)) == nil })
+	round := s.caseCards(nodes)
+	if byRole := s.roleCases(nodes, layout); len(byRole) > 0 {
+		round = byRole
+	}
+	round = xslices.Filter(round, func(c caseCard) bool { return c.possible(c.shape, nodes, layout) == nil })
 	if len(round) == 0 {
 		return nil, nil, 0
 	}
@@ -159,9 +192,9 @@ func (c caseCard) deal(rng *rand.Rand) fault {
 
 // planComparison plans the cases, and the ordinary faults in the time after them. Words that have their own rate keep
 // it throughout.
-func (s Schedule) planComparison(stage harness.Stage) ([]fault, []history.Event, error) {
-	faults, skipped, end := s.planCases(stage)
-	nodes, roles := stage.Cluster.Nodes(), rolesOf(stage.Cluster)
+func (s Schedule) planComparison(stage harness.Stage, layout *roleLayout) ([]fault, []history.Event, error) {
+	faults, skipped, end := s.planCases(stage, layout)
+	nodes, roles := stage.Cluster.Nodes(), layout
 	add := func(part Schedule, begin time.Duration) error {
 		mixed, impossible, err := part.plan(nodes, roles, max(0, stage.Duration-begin), stage.Rand)
 		for _, f := range mixed {
@@ -183,12 +216,12 @@ func (s Schedule) planComparison(stage harness.Stage) ([]fault, []history.Event,
 }
 
 // playMeasurement plays the deciding cases without pauses of a fixed length. See [player.measure].
-func (s Schedule) playMeasurement(ctx context.Context, stage harness.Stage) error {
+func (s Schedule) playMeasurement(ctx context.Context, stage harness.Stage, layout *roleLayout) error {
 	const deciding = 3 // A paused leader is not replaced later than one that is cut off.
-	planned, _, _ := s.planCases(stage)
+	planned, _, _ := s.planCases(stage, layout)
 	var faults []fault
 	for i, f := range planned {
-		if i < deciding || f.turn {
+		if i < deciding || f.turn || f.scope.nodes != nil {
 			f.begin, f.end = time.Duration(i), time.Duration(i) // only their order matters
 			faults = append(faults, f)
 		}

@@ -105,7 +105,6 @@ type Shape struct {
 	members []cluster.Node // that the cluster must have
 	clients bool           // links between clients and nodes are hit, which is drawn only if it is named
 	byName  bool           // it is chosen only if a word names it
-	role    string         // of the first of the order, if it must have one
 	rolls   bool           // the fault is repeated for the rest of the order
 	writer  bool           // the first of the order must be who wrote the line that was waited for
 	atSite  bool           // only the operation at the trigger's site is affected
@@ -119,7 +118,7 @@ type Victims struct {
 }
 
 // builtin are all families that users do not bring, in the order of reports.
-var builtin = []*Family{&partition, &kill, &pause, &latency, &loss, &flaky, &slow, &clock, &powerLoss, &eio, &enospc, &slowDisk, &bitFlip, &truncate, &rollback, &upgrade, &members, &stop, &transfer, &snapshot, &compact, &defrag, &admin, &wipe, &newIP}
+var builtin = []*Family{&partition, &kill, &pause, &latency, &loss, &flaky, &slow, &clock, &powerLoss, &eio, &enospc, &slowDisk, &bitFlip, &truncate, &rollback, &upgrade, &members, &stop, &transfer, &snapshot, &compact, &defrag, &admin, &wipe, &newIP, &lostReply}
 
 // families are the built-in ones and the user's own, whose defaults are filled in.
 func families(own []Family) ([]*Family, error) {
@@ -189,7 +188,9 @@ func (f *Family) validate() error {
 }
 
 // replaceable reports whether a custom family may have the name of this built-in one, which such families predate.
-func (f *Family) replaceable() bool { return f.maintenance || f == &wipe || f == &newIP }
+func (f *Family) replaceable() bool {
+	return f.maintenance || f == &wipe || f == &newIP || f == &lostReply
+}
 
 // does returns what its faults do to a system.
 func (f *Family) does() effects.Effects { return effects.Of(f.Family) }

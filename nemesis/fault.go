@@ -13,6 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
+	"github.com/rashomon-io/rashomon/internal/world/portlinks"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -25,6 +27,8 @@ type injection struct {
 	optional  bool           // the word has ifSupported
 	holds     bool           // its mode acts on one connection
 	options
+	selector
+	scope scope
 }
 
 // requires returns what the world must be able to inject.
@@ -33,7 +37,7 @@ func (i injection) requires() []cluster.Fault {
 		i.moment = noMoment
 		return append([]cluster.Fault{sites.Fault}, i.requires()...)
 	}
-	if i.holds {
+	if i.holds && i.family != &lostReply {
 		i.holds = false
 		return append([]cluster.Fault{sites.HoldFault}, i.requires()...)
 	}
@@ -48,7 +52,11 @@ func (i injection) requires() []cluster.Fault {
 
 // unsupported returns why the world cannot inject it, in a line.
 func (i injection) unsupported(ctx context.Context, world cluster.World) error {
-	for _, need := range i.requires() {
+	needs := i.requires()
+	if i.port != "" {
+		needs = append(slices.Clip(needs), portlinks.Fault(i.port))
+	}
+	for _, need := range needs {
 		if err := world.Supports(ctx, need); err != nil && need == sites.Fault {
 			return sites.ErrUnsupported
 		} else if err != nil && need == sites.HoldFault {
@@ -61,7 +69,7 @@ func (i injection) unsupported(ctx context.Context, world cluster.World) error {
 }
 
 // possible returns nil, or why the shape cannot be had with these nodes.
-func (i injection) possible(s Shape, nodes []cluster.Node, roles map[cluster.Node]string) error {
+func (i injection) possible(s Shape, nodes []cluster.Node, roles *roleLayout) error {
 	if len(nodes) < s.AtLeast {
 		return fmt.Errorf("%s needs at least %d nodes, but the cluster has %d", s.Name, s.AtLeast, len(nodes))
 	}
@@ -70,11 +78,25 @@ func (i injection) possible(s Shape, nodes []cluster.Node, roles map[cluster.Nod
 			return fmt.Errorf("%s names %s, which is not in the cluster", cmp.Or(s.Name, "the schedule"), node)
 		}
 	}
-	if s.role != "" && !slices.ContainsFunc(nodes, func(node cluster.Node) bool { return roles[node] == s.role }) {
-		return fmt.Errorf("no node has the role %s", s.role)
+	if err := i.findsNodes(s, nodes, roles); err != nil {
+		return err
 	}
 	if s.writer && i.moment == noMoment {
 		return fmt.Errorf(`%s needs a log trigger, as in %s:%s@log:"…"`, s.Name, i.family.Name, s.Name)
+	}
+	return nil
+}
+
+// findsNodes returns an error if the selector names what the cluster lacks, or leaves too few nodes for the shape.
+func (i injection) findsNodes(s Shape, nodes []cluster.Node, roles *roleLayout) error {
+	t := cmp.Or(roles, new(roleLayout)).Topology
+	switch {
+	case i.role != "" && len(t.With(i.role, nodes)) == 0:
+		return fmt.Errorf("no node has the role %s", i.role)
+	case i.to != "" && i.otherEnd(nodes, t) == nil:
+		return fmt.Errorf("to=%s names neither a role nor nodes of the cluster", i.to)
+	case i.role+i.to != "" && len(roles.place(pick{injection: i}, s, nodes)) == 0:
+		return fmt.Errorf("%s needs at least %d nodes in the role, but it has fewer", s.Name, s.AtLeast)
 	}
 	return nil
 }
@@ -85,6 +107,7 @@ type pick struct {
 	word   string
 	shapes []Shape
 	modes  []Mode // to draw from
+	whole  bool   // the word names no shape
 }
 
 // needs are what the world must prepare for.
@@ -95,10 +118,11 @@ func needs(picks []pick) (needs []cluster.Fault) {
 // possible returns nil if one of the picks can be injected, or there is none; else why
 // not the first.
 func possible(ctx context.Context, world cluster.World, nodes []cluster.Node, roles map[cluster.Node]string, picks []pick) (first error) {
+	layout := &roleLayout{Topology: topology.Topology{Roles: roles}}
 	for _, p := range picks {
 		err := p.unsupported(ctx, world)
 		for _, shape := range p.shapes {
-			impossible := cmp.Or(err, p.possible(shape, nodes, roles))
+			impossible := cmp.Or(err, p.possible(shape, nodes, layout))
 			if impossible == nil {
 				return nil
 			}
@@ -141,6 +165,7 @@ type fault struct {
 	hit        Victims        // known once the time has come
 	leader     cluster.Node   // who led then, if that was asked and told
 	sighting   sighting       // with which its moment has come
+	victimRole string         // see history.Event.Role
 	leaderless bool           // the shape would have aimed at the leader, or spared it, and there is none, ever
 	background bool           // it runs beside the faults that take turns; see pick.inBackground
 	quick      bool           // nothing may delay its heal
@@ -170,6 +195,8 @@ func (f fault) event(what history.EventType) history.Event {
 		Shape:     f.shape.Name,
 		Mode:      f.mode,
 		Nodes:     f.hit.Nodes,
+		Role:      f.victimRole,
+		Port:      f.port,
 		Processes: f.processes,
 		Planned:   f.begin,
 		Detail:    f.Effect.String(),

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -27,7 +29,9 @@ const minWriteWait = 2 * time.Second
 func (i injection) validateHold() error {
 	switch {
 	case !i.holds && (i.writes != 0 || i.quiet != 0):
-		return errors.New("writes= and quiet= apply only to latency:stall and loss:cut")
+		return errors.New("writes= and quiet= apply only to latency:stall and loss:cut, and writes= also to lostreply")
+	case i.family == &lostReply && i.quiet != 0:
+		return errors.New("quiet= does not apply to lostreply")
 	case i.failover != 0 && (!i.holds || i.family != &latency):
 		return errors.New("failover= applies only to latency:stall")
 	case i.holds && i.delay != 0:
@@ -52,7 +56,7 @@ func (p *player) hold(ctx context.Context, f fault) {
 	p.steps = slices.DeleteFunc(p.steps, func(s step) bool { return s.heal && s.fault.number == f.number })
 	began, set := make(chan sites.HeldWrite, 1), time.Now()
 	wait := min(max(f.end-f.begin, f.write.Waited+minWriteWait), p.stage.Duration-p.elapsed())
-	f.release = holder.Hold(sites.Hold{Links: f.hit.Links, Quiet: f.quiet, Skip: f.write.Skipped, Cut: f.mode == sites.Cut, Began: began})
+	f.release = holder.Hold(sites.Hold{Links: f.hit.Links, Quiet: f.quiet, Skip: f.write.Skipped, Cut: f.cutsAtOnce(), Reply: f.family == &lostReply, Began: began})
 	p.inForce[f.number], p.busy[f.number] = f, false
 	go func() {
 		var write sites.HeldWrite
@@ -71,6 +75,9 @@ func (p *player) hold(ctx context.Context, f fault) {
 	}()
 }
 
+// cutsAtOnce reports whether a fault that holds a connection resets it at its write.
+func (f fault) cutsAtOnce() bool { return f.mode == sites.Cut || f.mode == marks.Reset }
+
 // elapsed returns the present time in the plan.
 func (p *player) elapsed() time.Duration { return time.Since(p.began) - p.postponed }
 
@@ -80,10 +87,15 @@ func (p *player) endWait(ctx context.Context, f fault, set time.Time, write site
 	delete(p.busy, f.number)
 	if write.At.IsZero() {
 		delete(p.inForce, f.number)
-		p.skip(f, errors.New("no matching write came in time"))
+		p.skip(f, cmp.Or(write.Err, errors.New("no matching write came in time")))
 		return
 	}
 	f.hit, f.shape.Leader = Victims{Links: []cluster.Link{write.Link}}, false // so that no query delays the healing
+	if f.family != &lostReply {
+		f.victimRole = "" // The write may be on any of the links.
+	} else {
+		f.victimRole = p.topology.Roles[write.Link.To]
+	}
 	f.write = history.HeldWrite{Bytes: write.Bytes, Quiet: f.quiet, Skipped: write.Skipped, Waited: write.At.Sub(set)}
 	event := f.event(history.Inject)
 	event.Took = time.Since(write.At)
@@ -92,7 +104,7 @@ func (p *player) endWait(ctx context.Context, f fault, set time.Time, write site
 	}
 	p.stage.Record(event)
 
-	if from := p.elapsed() - event.Took; f.mode == sites.Cut {
+	if from := p.elapsed() - event.Took; f.cutsAtOnce() {
 		f.end = from
 	} else {
 		f.end = min(from+f.end-f.begin, p.stage.Duration)
@@ -110,7 +122,7 @@ func (p *player) endWait(ctx context.Context, f fault, set time.Time, write site
 		f.release = func() { release(); stop() }
 	}
 	p.inForce[f.number] = f
-	if overdue || f.mode == sites.Cut {
+	if overdue || f.cutsAtOnce() {
 		p.heal(ctx, f.number)
 	} else {
 		p.insert(step{at: f.end, heal: true, fault: f})
@@ -136,5 +148,9 @@ func (f fault) describeWrite(event *history.Event) {
 	if f.mode == sites.Cut {
 		did = "reset"
 	}
-	event.Write, event.Detail = &f.write, fmt.Sprintf("one connection %s at a write of %s", did, plural.Count(f.write.Bytes, "byte"))
+	size := plural.Count(f.write.Bytes, "byte")
+	event.Write, event.Detail = &f.write, fmt.Sprintf("one connection %s at a write of %s", did, size)
+	if f.family == &lostReply {
+		event.Detail = size
+	}
 }

@@ -1,9 +1,11 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -46,7 +48,7 @@ func (p *player) awaitLeader(ctx context.Context, f fault) (leader cluster.Node,
 	first, cancelFirst := context.WithTimeout(ctx, max(bound, leaderGlance)) // a fault may be shorter than one query
 	defer cancelFirst()
 	for query := first; ; query = asking {
-		leader, failed := p.stage.Leader(query)
+		leader, failed := p.leaderAmong(query, f)
 		if failed == nil {
 			if !slices.Contains(p.stage.Cluster.Nodes(), leader) {
 				return "", fmt.Errorf("no leader: the reported leader %q is not in the cluster", leader)
@@ -62,4 +64,16 @@ func (p *player) awaitLeader(ctx context.Context, f fault) (leader cluster.Node,
 		case <-time.After(leaderPoll):
 		}
 	}
+}
+
+// leaderAmong asks for a leader in the fault's scope.
+func (p *player) leaderAmong(ctx context.Context, f fault) (cluster.Node, error) {
+	if f.scope.nodes == nil || p.stage.Leaders == nil {
+		return p.stage.Leader(ctx)
+	}
+	leaders, err := p.stage.Leaders(ctx)
+	if own := among(among(f.order, f.scope.nodes), leaders); len(own) > 0 {
+		return own[0], nil
+	}
+	return "", cmp.Or(err, fmt.Errorf("none of %s leads", strings.Join(p.peers(f), " ")))
 }

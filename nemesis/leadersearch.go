@@ -35,7 +35,7 @@ func (p *player) scheduleSearches(ctx context.Context, faults []fault) {
 		return
 	}
 	p.mayCut = slices.ContainsFunc(faults, func(f fault) bool {
-		return f.family == &partition && f.timing.Search >= time.Duration(p.members)*retransmission
+		return f.family == &partition && f.timing.Search >= time.Duration(len(p.founders))*retransmission
 	})
 	for _, f := range faults {
 		if f.timing.Search > 0 && !f.timing.Measure {
@@ -52,7 +52,7 @@ func (p *player) scheduleSearches(ctx context.Context, faults []fault) {
 // the only one whose isolation stalls the others. Nodes are isolated only if the schedule has partitions anyway,
 // and leaves the time.
 func (p *player) searchLeader(ctx context.Context) cluster.Node {
-	if p.stage.Updated == nil {
+	if p.stage.Updated == nil || len(p.topology.Groups(p.founders)) > 1 { // Updates depend on a single database too.
 		return ""
 	}
 	leader, contradictory := p.searchOnce(ctx)

@@ -2,11 +2,14 @@ package nemesis
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/portlinks"
 )
 
 // paths are the shapes of families that make links worse without cutting them.
@@ -56,20 +59,47 @@ func answersOfMinority(order []cluster.Node) Victims {
 // that a fault could ask for.
 var unsure = cluster.Condition{Cut: "unsure"}
 
+// A portLink is the part of a link that leads to a port, or the whole link if that is empty.
+type portLink struct {
+	cluster.Link
+	port string
+}
+
 // setLinks gives each of the links what all faults in force make of it together,
 // but for the one of that number. It touches only those for which that changes.
 func (p *player) setLinks(ctx context.Context, links []cluster.Link, without int) error {
-	want := map[cluster.Link]cluster.Condition{}
-	for _, f := range p.others(without) {
-		for _, link := range f.hit.Links {
-			want[link] = together(want[link], f.Condition)
+	ports := []string{""}
+	for _, f := range p.others(0) {
+		ports = append(ports, f.port)
+	}
+	for _, port := range xslices.Distinct(ports) {
+		if err := p.applyConditions(ctx, links, port, wantedConditions(p.others(without), port)); err != nil {
+			return err
 		}
 	}
+	return nil
+}
+
+// wantedConditions returns what the faults do to a port of each link. A port has a condition only if it has a fault of its own.
+func wantedConditions(faults []fault, port string) map[cluster.Link]cluster.Condition {
+	want, own := map[cluster.Link]cluster.Condition{}, map[cluster.Link]bool{}
+	for _, f := range faults {
+		for _, link := range f.hit.Links {
+			if f.port == "" || f.port == port {
+				want[link], own[link] = together(want[link], f.Condition), own[link] || f.port == port
+			}
+		}
+	}
+	maps.DeleteFunc(want, func(link cluster.Link, _ cluster.Condition) bool { return !own[link] })
+	return want
+}
+
+func (p *player) applyConditions(ctx context.Context, links []cluster.Link, port string, want map[cluster.Link]cluster.Condition) error {
 	changed := map[cluster.Condition][]cluster.Link{}
 	var order []cluster.Condition // of their first links
 	for _, link := range links {
 		to := want[link]
-		if to == p.links[link] {
+		if to == p.links[portLink{link, port}] {
 			continue
 		}
 		if changed[to] == nil {
@@ -79,16 +109,43 @@ func (p *player) setLinks(ctx context.Context, links []cluster.Link, without int
 	}
 	for _, to := range order {
 		for _, link := range changed[to] {
-			p.links[link] = unsure
+			p.links[portLink{link, port}] = unsure
 		}
-		if err := p.stage.Cluster.SetLinks(ctx, changed[to], to); err != nil {
+		if err := setCondition(ctx, p.stage.Cluster, changed[to], port, to); err != nil {
 			return err
 		}
 		for _, link := range changed[to] {
-			p.links[link] = to
+			p.links[portLink{link, port}] = to
 		}
 	}
 	return nil
+}
+
+func setCondition(ctx context.Context, c cluster.Cluster, links []cluster.Link, port string, condition cluster.Condition) error {
+	if port == "" {
+		return c.SetLinks(ctx, links, condition)
+	}
+	setter, ok := cluster.As[portlinks.Setter](c)
+	if !ok {
+		return fmt.Errorf("this world cannot limit a fault to one port: %w", errors.ErrUnsupported)
+	}
+	if port == portlinks.Main {
+		port = ""
+	}
+	return setter.SetPortLinks(ctx, links, port, condition)
+}
+
+// clearPorts removes the conditions of single ports that healing has left.
+func (p *player) clearPorts(ctx context.Context) (err error) {
+	for at, condition := range p.links {
+		if at.port == "" || condition == (cluster.Condition{}) {
+			continue
+		}
+		if failed := setCondition(ctx, p.stage.Cluster, []cluster.Link{at.Link}, at.port, cluster.Condition{}); !errors.Is(failed, errors.ErrUnsupported) {
+			err = join(err, failed)
+		}
+	}
+	return err
 }
 
 // others are the faults in force, but for one, in the order of their numbers:

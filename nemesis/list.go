@@ -23,6 +23,9 @@ func List(own ...Family) []Entry {
 	}
 	return append(list,
 		Entry{"kill:role=router", "kill one node that has the given role; works with other faults too"},
+		Entry{"kill:leader:role=meta", "apply any variant to the nodes of one role"},
+		Entry{"partition:role=api:to=db", "hit only the links between the victims and another role, or the listed nodes; works with other faults of links too"},
+		Entry{"latency:all:port=peer", "hit only the connections to one of the target's ports, or to main"},
 		Entry{"kill:n1,n3", "kill the named nodes; works with other faults too"},
 		Entry{`pause@log:"election won"`, "log trigger: inject the fault when any node logs a line that matches the regular expression"},
 		Entry{`pause@n1:log:"election won"`, "log trigger: inject the fault when the named node logs a matching line"},
@@ -38,7 +41,7 @@ func List(own ...Family) []Entry {
 		Entry{"latency:stall:quiet=300ms", "stall or cut only a connection that is new, or has sent nothing for this long"},
 		Entry{"latency:stall:for=5s:failover=200ms", "heal a stall up to 200 ms after the next change of leader, if that comes first"},
 		Entry{"clock:" + ifSupported, "go on without the fault, and say so, where the world cannot inject it; works with other faults too"},
-		Entry{"all", "every fault that the world supports, except eio, enospc, bitflip, truncate, rollback, upgrade, members, stop, transfer, snapshot, compact, defrag, admin, wipe and newip"},
+		Entry{"all", "every fault that the world supports, except eio, enospc, bitflip, truncate, rollback, upgrade, members, stop, transfer, snapshot, compact, defrag, admin, wipe, newip and lostreply"},
 		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
 		Entry{livenessWord, "finally heal only a majority of the nodes and require it to serve, as in partition,kill,liveness"},
 		Entry{"partition,kill,cases:for=4s:rest=2s", "begin with the long faults of a comparison, and keep clients on their side of partitions"},

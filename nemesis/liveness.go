@@ -10,6 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 const (
@@ -63,7 +65,7 @@ func skipLiveness(stage harness.Stage, why error) {
 // correct system can keep such a node as its leader and then answer too late or not at all.
 func (f fault) mayStay() bool {
 	if f.family.On == history.OnLinks {
-		return f.family.Cuts && !f.shape.clients && !slices.ContainsFunc(f.hit.Links, cluster.Link.OfClients)
+		return f.family.Cuts && f.port == "" && !f.shape.clients && !slices.ContainsFunc(f.hit.Links, cluster.Link.OfClients)
 	}
 	return f.family.Away && f.processes == "" && !f.shape.atSite && f.family.own() == nil
 }
@@ -152,8 +154,8 @@ func (p *player) healPart(ctx context.Context, f fault, rest Victims, number int
 	p.stage.Record(remainder.event(history.Inject))
 }
 
-// chooseQuorum returns a smallest majority of the members, in their order. Of several random ones, it
-// takes the one that leaves the most faults in place.
+// chooseQuorum returns a smallest majority of each group of members, and all dependencies, in their order. Of several
+// random ones, it takes the one that leaves the most faults in place.
 func (p *player) chooseQuorum(c *livenessCheck) ([]cluster.Node, error) {
 	members := p.stage.Cluster.Nodes()
 	candidates := without(members, c.damaged)
@@ -162,11 +164,15 @@ func (p *player) chooseQuorum(c *livenessCheck) ([]cluster.Node, error) {
 			candidates = without(candidates, f.hit.Nodes)
 		}
 	}
-	size := majority(members)
-	if len(candidates) < size {
-		return nil, fmt.Errorf("only %d of %d members had undamaged files", len(candidates), len(members))
+	groups := p.topology.Groups(members)
+	for _, g := range groups {
+		if undamaged := len(among(g.Nodes, candidates)); undamaged < g.Needs() {
+			return nil, fmt.Errorf("only %d of %d members had undamaged files", undamaged, len(g.Nodes))
+		}
 	}
-	firstOf := func(order []cluster.Node) []cluster.Node { return without(members, without(members, order[:size])) }
+	firstOf := func(order []cluster.Node) []cluster.Node {
+		return among(members, xslices.FlatMap(groups, func(g topology.Group) []cluster.Node { return among(order, g.Nodes)[:g.Needs()] }))
+	}
 	if c.preferred != nil {
 		others := without(candidates, c.preferred)
 		return firstOf(append(without(candidates, others), others...)), nil

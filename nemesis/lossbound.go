@@ -108,7 +108,7 @@ func (s Schedule) atLeader(families ...*Family) []pick {
 }
 
 // planWithOpening is like plan, but begins with the opening if the duration allows.
-func (s Schedule) planWithOpening(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) ([]fault, []history.Event, error) {
+func (s Schedule) planWithOpening(nodes []cluster.Node, roles *roleLayout, duration time.Duration, rng *rand.Rand) ([]fault, []history.Event, error) {
 	opening, length := s.opening()
 	if length == 0 || duration < length+DefaultInterval {
 		return s.plan(nodes, roles, duration, rng)

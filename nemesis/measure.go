@@ -44,7 +44,7 @@ func (p *player) measure(ctx context.Context, f fault) {
 	if !injected {
 		return
 	}
-	survivable := pacing.Survivable(len(p.stage.Cluster.Nodes())-1, f.event(history.Inject)) // a strict majority remains
+	survivable := pacing.Survivable(len(p.peers(f))-1, f.event(history.Inject)) // a strict majority remains
 	held := p.awaitRecorded(ctx, f, history.ForFailover, f.timing.Hold, func(waited time.Duration) bool {
 		return waited >= shortestMeasured && (!survivable || p.othersUpdated(f.hit.Nodes, waited/2) && !p.stage.AwaitsFailover(f.number))
 	})

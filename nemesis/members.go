@@ -75,7 +75,11 @@ var members = Family{
 // allows returns nil, or why the members must not change so.
 func (p *player) allows(f fault) error {
 	joins, concurrent := concurrentJoins(f)
-	switch count := len(p.stage.Cluster.Nodes()); {
+	initial := len(p.founders)
+	if f.scope.nodes != nil {
+		initial = len(among(p.founders, f.scope.nodes))
+	}
+	switch count := len(p.peers(f)); {
 	case p.changing:
 		return errors.New("another membership change is in progress")
 	case isAttempt(f) && p.stage.Attempt == nil:
@@ -86,7 +90,7 @@ func (p *player) allows(f fault) error {
 		return errors.New("the stage does not support concurrent membership changes")
 	case concurrent && joins > p.spares:
 		return errors.New("too few spare nodes are left to add")
-	case concurrent && (joins == 0 && count-2 < fewestMembers || joins == 2 && count+2 > p.members+mostAdded):
+	case concurrent && (joins == 0 && count-2 < fewestMembers || joins == 2 && count+2 > initial+mostAdded):
 		return fmt.Errorf("the cluster has %d members", count)
 	case concurrent:
 		return nil
@@ -94,7 +98,7 @@ func (p *player) allows(f fault) error {
 		return fmt.Errorf("the cluster has only %d members", count)
 	case count == 1 && len(f.hit.Nodes) > 0 && f.shape.Name != renew:
 		return fmt.Errorf("%s is the only member", f.hit.Nodes[0])
-	case (f.shape.Name == grow || f.shape.Name == tryGrow) && count >= p.members+mostAdded:
+	case (f.shape.Name == grow || f.shape.Name == tryGrow) && count >= initial+mostAdded:
 		return fmt.Errorf("the cluster already has %d members", count)
 	case f.shape.Name != shrink && p.spares == 0:
 		return errors.New("no spare node is left to add")

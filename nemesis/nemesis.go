@@ -235,10 +235,11 @@ func (s Schedule) Name() string {
 func (s Schedule) Play(ctx context.Context, stage harness.Stage) error {
 	refused := refusal(ctx, stage)
 	s.picks = slices.DeleteFunc(slices.Clone(s.picks), func(p pick) bool { return refused(p.injection) })
+	layout := layoutOf(ctx, stage)
 	if s.cases.Measure {
-		return s.playMeasurement(ctx, stage)
+		return s.playMeasurement(ctx, stage, layout)
 	}
-	faults, skipped, err := s.planFor(stage)
+	faults, skipped, err := s.planFor(stage, layout)
 	if err != nil {
 		return err
 	}
@@ -256,11 +257,11 @@ func (s Schedule) Play(ctx context.Context, stage harness.Stage) error {
 }
 
 // planFor returns the faults to play on a stage, and an event for each that is left out.
-func (s Schedule) planFor(stage harness.Stage) ([]fault, []history.Event, error) {
+func (s Schedule) planFor(stage harness.Stage, layout *roleLayout) ([]fault, []history.Event, error) {
 	if s.cases.Hold > 0 {
-		return s.planComparison(stage)
+		return s.planComparison(stage, layout)
 	}
-	faults, skipped, err := s.planWithOpening(stage.Cluster.Nodes(), rolesOf(stage.Cluster), stage.Duration, stage.Rand)
+	faults, skipped, err := s.planWithOpening(stage.Cluster.Nodes(), layout, stage.Duration, stage.Rand)
 	if s.smallClockErrors {
 		s.limitClockErrors(faults, stage.Duration/2)
 	}
@@ -282,12 +283,4 @@ func (s Schedule) KillsAll(nodes int) bool {
 // Possible implements harness.Nemesis.
 func (s Schedule) Possible(ctx context.Context, world cluster.World, nodes []cluster.Node, roles map[cluster.Node]string) error {
 	return possible(ctx, world, nodes, roles, s.picks)
-}
-
-func rolesOf(c cluster.Cluster) map[cluster.Node]string {
-	roles := map[cluster.Node]string{}
-	for _, node := range c.Nodes() {
-		roles[node] = c.Role(node)
-	}
-	return roles
 }

@@ -89,8 +89,8 @@ func (f *fault) applyOptions(rng *rand.Rand) {
 		share := max(0, uniform(rng, -0.3, 1))
 		f.after = time.Duration(share * share * float64(f.after)).Truncate(time.Microsecond)
 	}
-	if f.writes != 0 {
-		f.write.Skipped = rng.IntN(f.writes)
+	if f.writes != 0 || f.family == &lostReply {
+		f.write.Skipped = rng.IntN(cmp.Or(f.writes, usualReplies))
 	}
 	if f.failover != 0 {
 		f.linger = time.Duration(rng.Int64N(int64(f.failover)))
@@ -111,7 +111,7 @@ func endAfter(begin, length, duration time.Duration, rng *rand.Rand) time.Durati
 
 // plan returns the faults of the whole schedule, numbered from 1, and an event for each shape that
 // these nodes do not allow.
-func (s Schedule) plan(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) ([]fault, []history.Event, error) {
+func (s Schedule) plan(nodes []cluster.Node, roles *roleLayout, duration time.Duration, rng *rand.Rand) ([]fault, []history.Event, error) {
 	if err := s.CheckDuration(duration); err != nil {
 		return nil, nil, err
 	}
@@ -145,7 +145,7 @@ func inOrder(faults []fault) []fault {
 
 // planIndependent plans the faults of a word that has its own rate. The gaps between them are
 // exponentially distributed, so that a trial has both bursts of faults and calm periods.
-func (p pick) planIndependent(d *deck, nodes []cluster.Node, duration time.Duration, rng *rand.Rand) (faults []fault) {
+func (p pick) planIndependent(d *rotation, nodes []cluster.Node, duration time.Duration, rng *rand.Rand) (faults []fault) {
 	var begin time.Duration
 	if p.moment == noMoment {
 		begin = time.Duration(rng.Float64() * float64(min(p.every, duration/2))).Truncate(time.Microsecond)

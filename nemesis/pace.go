@@ -60,7 +60,7 @@ func (p *player) anotherCutFollows(current step) bool {
 	if p.stage.Leader != nil {
 		return false
 	}
-	members, active := len(p.stage.Cluster.Nodes()), map[int]bool{current.fault.number: true}
+	active := map[int]bool{current.fault.number: true}
 	for number, f := range p.inForce {
 		if !f.background {
 			active[number] = true
@@ -77,8 +77,8 @@ func (p *player) anotherCutFollows(current step) bool {
 		active[s.fault.number] = true
 		f, order := s.fault, p.present(s.fault.order)
 		if len(active) == 1 && f.family.Cuts && f.shape.Leader && len(order) >= max(1, f.shape.AtLeast) {
-			f.hit = f.shape.Choose(order)
-			if cut := f.event(history.Inject); pacing.Survivable(members, cut) && !pacing.IsOneWay(cut) {
+			f.hit = f.scope.choose(f.shape, order)
+			if cut := f.event(history.Inject); pacing.Survivable(len(p.peers(f)), cut) && !pacing.IsOneWay(cut) {
 				return true
 			}
 		}

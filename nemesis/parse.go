@@ -86,7 +86,7 @@ func (s *Schedule) addWord(word string, known []*Family) error {
 
 // everything picks from all modes and shapes of a family that need not be named.
 func everything(f *Family) pick {
-	p := pick{injection: injection{family: f}, word: f.Name}
+	p := pick{injection: injection{family: f, holds: f == &lostReply}, word: f.Name, whole: true}
 	p.modes = slices.DeleteFunc(slices.Clone(f.Modes), func(m Mode) bool { return m.byName })
 	p.take(func(s Shape) bool { return !s.clients && !s.byName })
 	if len(p.shapes) == 0 {
@@ -126,7 +126,7 @@ func split(text string) []string {
 
 var (
 	looksLikeNode = regexp.MustCompile(`^n[0-9]`)
-	endsWithNode  = regexp.MustCompile(`^[^@]*[:/,]n[0-9]+$`)
+	endsWithNode  = regexp.MustCompile(`^[^@]*([:/,]|:to=)n[0-9]+$`)
 	isNode        = regexp.MustCompile(`^n[1-9][0-9]{0,3}$`)
 	isRole        = regexp.MustCompile(`^[a-z][a-z0-9-]{0,31}$`)
 	isPart        = regexp.MustCompile(`^[A-Za-z0-9_.$/-]+$`)     // of a path
@@ -144,6 +144,10 @@ func parseWord(word string, known []*Family) (pick, error) {
 	if err != nil {
 		return pick{}, fmt.Errorf("%q: %w", word, err)
 	}
+	plain, selector, err := cutSelector(plain)
+	if err != nil {
+		return pick{}, fmt.Errorf("%q: %w", word, err)
+	}
 	head, _, _ := strings.Cut(plain, "@")
 	name, optional := strings.CutSuffix(head, ":"+ifSupported)
 	p, err := parseFault(name+plain[len(head):], known)
@@ -155,7 +159,7 @@ func parseWord(word string, known []*Family) (pick, error) {
 		p.moment = moment
 		p.word += "@" + moment.String()
 	}
-	err = p.validateOptions()
+	err = cmp.Or(p.selectVictims(selector), p.validateOptions())
 	for _, shape := range p.shapes {
 		err = cmp.Or(err, p.validateSite(shape))
 	}
@@ -196,7 +200,7 @@ func parseFault(word string, known []*Family) (pick, error) {
 	}
 	if name+":" == roomsPrefix {
 		separate, err := parseRooms(roomsPrefix + rest)
-		p.shapes = []Shape{separate}
+		p.shapes, p.whole = []Shape{separate}, false
 		return p, err
 	}
 	if chosen {
@@ -217,17 +221,12 @@ func parseFault(word string, known []*Family) (pick, error) {
 
 // choose leaves the pick the shapes of that name; perhaps none.
 func (p *pick) choose(name string) error {
-	role, ofRole := strings.CutPrefix(name, rolePrefix)
+	p.whole = false
 	switch {
-	case ofRole && isRole.MatchString(role), name == writer:
+	case name == writer:
 		p.take(func(s Shape) bool { return s.Name == "one" })
 		for i := range p.shapes {
-			s := &p.shapes[i]
-			if s.Name = name; ofRole {
-				s.role = role
-			} else {
-				s.writer = true
-			}
+			p.shapes[i].Name, p.shapes[i].writer = name, true
 		}
 	case strings.HasPrefix(name, writer+"-") && !slices.ContainsFunc(p.family.Shapes, func(s Shape) bool { return s.Name == name }):
 		p.take(func(s Shape) bool { return s.Leader && s.Name == "leader"+strings.TrimPrefix(name, writer) })

@@ -27,6 +27,7 @@ var partition = Family{
 		{Name: "bridge", Doc: "split the cluster in half, except for one node that reaches both sides", Weight: 1, AtLeast: 3, Choose: bridge},
 		{Name: "one-way", Doc: "block traffic from a minority to the other nodes, but not the reverse", Weight: 1, AtLeast: 3, Choose: oneWay},
 		{Name: "isolated", Doc: "isolate every node from all other nodes", Weight: 1, AtLeast: 2, Choose: isolated},
+		{Name: "all", Doc: "cut all links; with role= and to=, all between two roles; only if named", byName: true, AtLeast: 2, Choose: isolated},
 		{Name: "link", Doc: "cut the link between two random nodes; only if named", byName: true, AtLeast: 2, Choose: oneLink},
 		{Name: "link-one-way", Doc: "block traffic from one random node to another; only if named", byName: true, AtLeast: 2, Choose: oneDirection},
 	}, clientCuts),

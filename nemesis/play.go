@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -30,25 +31,26 @@ const (
 // A player carries out one plan. It has no goroutine of its own, but for changes of members and
 // the functions of a user's families, which may take their time: nothing waits for them.
 type player struct {
-	stage   harness.Stage
-	began   time.Time
-	steps   []step                             // that are to come, in their order
-	waiting []fault                            // for their moments, in the order of their times
-	watch   *watch                             // for these moments
-	late    map[history.Moment]time.Duration   // how much later than planned the last fault began that waited for it
-	inForce map[int]fault                      // by number
-	busy    map[int]bool                       // faults that a user's function works on; true: to be healed as soon as it returns
-	results chan func()                        // what is to be done once such a function has returned
-	links   map[cluster.Link]cluster.Condition // what they have; absent means healthy
-	clocks  map[cluster.Node]cluster.Clock     // what they have; absent means right
+	stage    harness.Stage
+	topology topology.Topology
+	began    time.Time
+	steps    []step                           // that are to come, in their order
+	waiting  []fault                          // for their moments, in the order of their times
+	watch    *watch                           // for these moments
+	late     map[history.Moment]time.Duration // how much later than planned the last fault began that waited for it
+	inForce  map[int]fault                    // by number
+	busy     map[int]bool                     // faults that a user's function works on; true: to be healed as soon as it returns
+	results  chan func()                      // what is to be done once such a function has returned
+	links    map[portLink]cluster.Condition   // what they have; absent means healthy
+	clocks   map[cluster.Node]cluster.Clock   // what they have; absent means right
 
 	paced     bool          // whether the stage may postpone steps
 	postponed time.Duration // by how much it has
 
-	members  int  // at the beginning
-	spares   int  // that may still join
-	changing bool // a fault changes the members
-	clients  bool // links between clients and nodes are there
+	founders []cluster.Node // the members at the beginning
+	spares   int            // that may still join
+	changing bool           // a fault changes the members
+	clients  bool           // links between clients and nodes are there
 
 	lastLeader cluster.Node // at the last fault that needed to know
 
@@ -90,20 +92,21 @@ func play(ctx context.Context, stage harness.Stage, faults []fault, check *liven
 	waiting := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return !waits(f) })
 	slices.SortStableFunc(waiting, func(a, b fault) int { return cmp.Compare(a.begin, b.begin) })
 	p := &player{
-		stage:   stage,
-		began:   time.Now(),
-		steps:   steps(slices.DeleteFunc(slices.Clone(faults), waits)),
-		waiting: waiting,
-		late:    map[history.Moment]time.Duration{},
-		inForce: map[int]fault{},
-		busy:    map[int]bool{},
-		results: make(chan func()),
-		links:   map[cluster.Link]cluster.Condition{},
-		clocks:  map[cluster.Node]cluster.Clock{},
-		paced:   stage.Pace != nil && len(waiting) == 0,
-		members: len(stage.Cluster.Nodes()),
-		spares:  len(stage.Spares),
-		clients: slices.ContainsFunc(faults, func(f fault) bool { return slices.Contains(f.requires(), cluster.ClientFault) }),
+		stage:    stage,
+		began:    time.Now(),
+		steps:    steps(slices.DeleteFunc(slices.Clone(faults), waits)),
+		waiting:  waiting,
+		late:     map[history.Moment]time.Duration{},
+		inForce:  map[int]fault{},
+		busy:     map[int]bool{},
+		results:  make(chan func()),
+		links:    map[portLink]cluster.Condition{},
+		topology: topologyOf(stage),
+		clocks:   map[cluster.Node]cluster.Clock{},
+		paced:    stage.Pace != nil && len(waiting) == 0,
+		founders: stage.Cluster.Nodes(),
+		spares:   len(stage.Spares),
+		clients:  slices.ContainsFunc(faults, func(f fault) bool { return slices.Contains(f.requires(), cluster.ClientFault) }),
 	}
 	for _, f := range faults {
 		p.lastFault = max(p.lastFault, f.number)
@@ -348,6 +351,7 @@ func (p *player) sweep(ctx context.Context) error {
 		links = append(links, between(clients, nodes)...)
 	}
 	err := p.stage.Cluster.SetLinks(ctx, links, cluster.Condition{})
+	err = join(err, p.clearPorts(ctx))
 	if len(p.clocks) > 0 {
 		err = join(err, each(ctx, nodes, func(ctx context.Context, node cluster.Node) error {
 			return p.stage.Cluster.SetClock(ctx, node, cluster.Clock{})

@@ -108,7 +108,7 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 		return f, fmt.Errorf("unknown fault family %q or missing fault number; pass custom families to Replay", e.Family)
 	}
 	family := known[i]
-	f.injection = injection{family: family, processes: e.Processes}
+	f.injection = injection{family: family, processes: e.Processes, selector: selector{port: e.Port}}
 	if f.processes != "" && (!family.ByProcess || !isProcess.MatchString(f.processes)) {
 		return f, fmt.Errorf("a %s fault cannot be limited to the process %q", e.Family, e.Processes)
 	}
@@ -189,12 +189,12 @@ func (r replay) Play(ctx context.Context, stage harness.Stage) error {
 func playListed(ctx context.Context, stage harness.Stage, listed []fault, check *livenessCheck) error {
 	stage.Pace = nil
 	var faults []fault
-	refused := refusal(ctx, stage)
+	refused, layout := refusal(ctx, stage), &roleLayout{Topology: topologyOf(stage)}
 	for _, f := range listed {
 		if refused(f.injection) {
 			continue
 		}
-		err := f.possible(f.shape, append(stage.Cluster.Nodes(), stage.Spares...), rolesOf(stage.Cluster))
+		err := f.possible(f.shape, append(stage.Cluster.Nodes(), stage.Spares...), layout)
 		if err == nil && f.begin >= stage.Duration {
 			err = fmt.Errorf("it would start at %v, after the end of the fault phase", f.begin)
 		}

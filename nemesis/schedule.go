@@ -46,7 +46,7 @@ func (s Schedule) CheckDuration(duration time.Duration) error {
 // of random lengths; each fault begins with its slot and leaves a gap at the
 // slot's end, or may reach into the next slots if faults overlap. Shapes that
 // these nodes do not allow are left out, and reported as skipped.
-func (s Schedule) planSlots(nodes []cluster.Node, roles map[cluster.Node]string, duration time.Duration, rng *rand.Rand) (faults []fault, skipped []history.Event) {
+func (s Schedule) planSlots(nodes []cluster.Node, roles *roleLayout, duration time.Duration, rng *rand.Rand) (faults []fault, skipped []history.Event) {
 	interval := cmp.Or(s.Interval, DefaultInterval)
 	decks, skipped := s.decks(nodes, roles)
 	if len(decks) == 0 || duration <= 0 {
@@ -133,10 +133,10 @@ type card struct {
 
 // decks returns one deck a family, without the shapes that these nodes do not
 // allow.
-func (s Schedule) decks(nodes []cluster.Node, roles map[cluster.Node]string) (decks []*deck, skipped []history.Event) {
+func (s Schedule) decks(nodes []cluster.Node, roles *roleLayout) (decks []*rotation, skipped []history.Event) {
 	var tooLarge []int // of skipped
 	for _, family := range s.families() {
-		var d deck
+		var d rotation
 		for _, p := range s.picks {
 			if p.family.Name != family {
 				continue
@@ -151,14 +151,16 @@ func (s Schedule) decks(nodes []cluster.Node, roles map[cluster.Node]string) (de
 					})
 					continue
 				}
-				pile := &d.piles[1]
+				pile := 1
 				if shape.Leader && family != history.FamilyMembers.Name { // whose shapes are too different
-					pile = &d.piles[0]
+					pile = 0
 				}
-				*pile = append(*pile, slices.Repeat([]card{{p.injection, shape, p.modes}}, max(1, shape.Weight))...)
+				for _, c := range roles.place(p, shape, nodes) {
+					d.add(c, pile)
+				}
 			}
 		}
-		if len(d.piles[0])+len(d.piles[1]) > 0 {
+		if len(d.turns) > 0 {
 			decks = append(decks, &d)
 		}
 	}

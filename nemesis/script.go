@@ -54,10 +54,10 @@ func (s Script) Name() string {
 
 // Play implements harness.Nemesis.
 func (s Script) Play(ctx context.Context, stage harness.Stage) error {
-	nodes := stage.Cluster.Nodes()
+	nodes, layout := stage.Cluster.Nodes(), layoutOf(ctx, stage)
 	var faults []fault
 	for i, step := range s {
-		decks, skipped := step.Fault.decks(nodes, rolesOf(stage.Cluster))
+		decks, skipped := step.Fault.decks(nodes, layout)
 		for _, event := range skipped {
 			stage.Record(event)
 		}

@@ -75,8 +75,8 @@ func TestCatalogDescribesFaults(t *testing.T) {
 	if want := len(nemesis.List()); len(words) != want {
 		t.Errorf("the catalog has %d words, want %d", len(words), want)
 	}
-	if last := faults.Families[len(faults.Families)-1].Name; last != "newip" {
-		t.Errorf("the last family is %s, want newip", last)
+	if last := faults.Families[len(faults.Families)-1].Name; last != "lostreply" {
+		t.Errorf("the last family is %s, want lostreply", last)
 	}
 }
 

@@ -208,6 +208,9 @@ func (p page) conclude() bool {
 	if replicas := p.replicas(); len(replicas) > 0 {
 		oneline.Fprintf(p.out, "replicas       %s only serve reads, so a trial sends their updates to %s\n", strings.Join(replicas, ", "), p.onlyServer())
 	}
+	if len(p.Restarted) > 0 {
+		fmt.Fprintf(p.out, "other roles    %s came back after a restart\n", strings.Join(p.Restarted, ", "))
+	}
 	if p.Return > 0 {
 		fmt.Fprintf(p.out, "restart        %s responded %.1f s after being killed and restarted\n", p.Killed, p.Return.Seconds())
 	}

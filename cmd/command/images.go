@@ -1,14 +1,17 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/targets/images"
 )
@@ -43,9 +46,15 @@ registry is reachable, it builds an equivalent image locally where it can.`,
 				wanted, image := name, ""
 				target, err := c.target(name)
 				if err == nil {
-					if program, err := programs.First(target, docker.World().Name()); err == nil && program.Container.Image != "" {
-						wanted = program.Container.Image
+					all, _ := programs.OfRoles(target, docker.World().Name()) // Without an image, the name is tried as one.
+					own := xslices.Distinct(xslices.FilterMap(all, func(p cluster.Program) (string, bool) { return p.Container.Image, p.Container.Image != "" }))
+					for _, other := range own[min(1, len(own)):] {
+						if _, err := images.Ensure(command.Context(), engine, other, progress); err != nil {
+							untold()
+							return failureError{err}
+						}
 					}
+					wanted = cmp.Or(cmp.Or(own...), name)
 				}
 				if err == nil && target.Install != nil {
 					err = target.Install(command.Context(), docker.World().Name(), func(step string) { fmt.Fprintln(progress, step) })

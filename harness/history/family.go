@@ -72,6 +72,7 @@ var (
 	FamilyRollback  = Family{Name: "rollback", Did: "been killed, with its disk rolled back to an earlier state", Away: true, Ends: true, Exits: true}
 	FamilyWipe      = Family{Name: "wipe", Did: "been killed, with its disk wiped", Away: true, Ends: true}
 	FamilyNewIP     = Family{Name: "newip", Did: "been killed and given a new IP address", Away: true, Ends: true}
+	FamilyLostReply = Family{Name: "lostreply", On: OnLinks, Did: "lost a reply"}
 	FamilyUpgrade   = Family{Name: "upgrade", Did: "been restarted with another version", Instant: true}
 	FamilyMembers   = Family{Name: "members", On: OnMembers, Instant: true}
 	FamilyStop      = Family{Name: "stop", Did: "been stopped", Away: true, Ends: true}
@@ -96,17 +97,17 @@ func AtRandom(shape string) string {
 }
 
 // Families are all that are built in, in the order of reports.
-var Families = []Family{FamilyPartition, FamilyKill, FamilyPause, FamilyLatency, FamilyLoss, FamilyFlaky, FamilySlow, FamilyClock, FamilyPowerLoss, FamilyEIO, FamilyENOSPC, FamilySlowDisk, FamilyBitFlip, FamilyTruncate, FamilyRollback, FamilyUpgrade, FamilyMembers, FamilyStop, FamilyTransfer, FamilySnapshot, FamilyCompact, FamilyDefrag, FamilyAdmin, FamilyWipe, FamilyNewIP}
+var Families = []Family{FamilyPartition, FamilyKill, FamilyPause, FamilyLatency, FamilyLoss, FamilyFlaky, FamilySlow, FamilyClock, FamilyPowerLoss, FamilyEIO, FamilyENOSPC, FamilySlowDisk, FamilyBitFlip, FamilyTruncate, FamilyRollback, FamilyUpgrade, FamilyMembers, FamilyStop, FamilyTransfer, FamilySnapshot, FamilyCompact, FamilyDefrag, FamilyAdmin, FamilyWipe, FamilyNewIP, FamilyLostReply}
 
 // replaceableNames are those of the built-in families that custom families of the same names predate.
-var replaceableNames = []string{FamilyStop.Name, FamilyTransfer.Name, FamilySnapshot.Name, FamilyCompact.Name, FamilyDefrag.Name, FamilyAdmin.Name, FamilyWipe.Name, FamilyNewIP.Name}
+var replaceableNames = []string{FamilyStop.Name, FamilyTransfer.Name, FamilySnapshot.Name, FamilyCompact.Name, FamilyDefrag.Name, FamilyAdmin.Name, FamilyWipe.Name, FamilyNewIP.Name, FamilyLostReply.Name}
 
 // Is reports whether f is the given built-in family, and not a custom family with its name.
 func (f Family) Is(builtin Family) bool { return f.Name == builtin.Name && f.Did == builtin.Did }
 
 // Of returns what is known of the event's family: of one that is neither built in nor
 // described by the event, its name. The event's own description takes precedence over a
-// maintenance family, wipe and newip, because custom families of those names predate them.
+// maintenance family, wipe, newip and lostreply, because custom families of those names predate them.
 func (e Event) Of() Family {
 	if i := slices.IndexFunc(Families, func(f Family) bool { return f.Name == e.Family }); i >= 0 && (e.Own == nil || !slices.Contains(replaceableNames, e.Family)) {
 		return Families[i]

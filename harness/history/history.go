@@ -292,6 +292,10 @@ type Event struct {
 	// Nodes are the victims of a kill, a pause or a wrong clock; for faults of
 	// links, the nodes on the smaller side, where there is one.
 	Nodes []string `json:"nodes,omitempty"`
+	// Role is the role of the victims, if they all have the same one. For a lost reply, it is that of the caller.
+	Role string `json:"role,omitempty"`
+	// Port is set if a fault of links affects only the connections to that port. The main one is "main".
+	Port string `json:"port,omitempty"`
 	// Leader is who led when a fault was injected that aims at the leader, or spares it; or
 	// that separates rooms or names its nodes, unless it waited for a moment. Of a Heal, it
 	// is who led at the end of a fault that aimed at the leader, just before it was healed.

@@ -42,8 +42,13 @@ type Manifest struct {
 
 	Nodes []string `json:"nodes"`
 	// Roles are those of the nodes; none if all are alike.
-	Roles       map[string]string `json:"roles,omitempty"`
-	Concurrency int               `json:"concurrency"`
+	Roles map[string]string `json:"roles,omitempty"`
+	// ServingRoles are those to which clients connect, and DependencyRoles those that are not under test. Runs of
+	// earlier releases have neither.
+	ServingRoles    []string `json:"serving_roles,omitempty"`
+	DependencyRoles []string `json:"dependency_roles,omitempty"`
+
+	Concurrency int `json:"concurrency"`
 	// RatePerSecond is of all clients together; 0 means as fast as they can.
 	RatePerSecond float64 `json:"rate_per_second,omitempty"`
 	// Operations bounds the quiet and faults phases by count; 0 means by time.

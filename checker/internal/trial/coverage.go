@@ -187,6 +187,10 @@ func (f *familyCoverage) unreachable(detail, advice string) {
 func (f *familyCoverage) coverLinks(family history.Family) {
 	noun, verb := "packet", "affected"
 	switch {
+	case family.Is(history.FamilyLostReply):
+		f.Reach, f.Counts["lost_replies"] = counts.Reached, int64(f.Faults)
+		f.Detail = "discarded the reply on " + plural.Count(f.Faults, "connection")
+		return
 	case !slices.ContainsFunc(f.injects, func(e history.Event) bool { return e.Write == nil }):
 		noun, verb = "write", "lost or held back on single connections"
 	case family.Cuts:

@@ -34,7 +34,6 @@ type Session struct {
 // Config is what the workers need.
 type Config struct {
 	Members     *membership.Cluster
-	Servers     []cluster.Node // the nodes that serve clients; nil if all members do
 	Roles       map[cluster.Node]string
 	Recorder    *history.Recorder
 	Guard       *guard.Guard
@@ -118,12 +117,7 @@ func (l *Load) ownSeats() []*seat { return l.seats[:len(l.seats)-l.Observers] }
 func (l *Load) Node(worker int) cluster.Node { return l.seats[worker].node }
 
 // Serving returns the nodes that clients may use.
-func (l *Load) Serving() []cluster.Node {
-	if l.Servers != nil {
-		return l.Servers
-	}
-	return l.Members.Nodes()
-}
+func (l *Load) Serving() []cluster.Node { return l.Members.Serving() }
 
 // Note records an event and updates the Situation.
 func (l *Load) Note(event history.Event) {

@@ -42,7 +42,7 @@ func script(t *testing.T, words string, run func(*Load)) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	members := membership.New(membership.Config{Nodes: 3, Serving: cluster.Names(3), Workers: 1})
+	members := membership.New(membership.Config{Nodes: 3, Workers: 1})
 	members.Cluster = n1Down{}
 	answers := make(chan string, len(words))
 	for word := range strings.FieldsSeq(words) {

@@ -48,7 +48,7 @@ func (x *Changer) Attempt(ctx context.Context, leaving cluster.Node) (node clust
 func (m *Cluster) allowsAttempt(leaving cluster.Node) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	staying := slices.DeleteFunc(slices.Clone(m.members), func(node cluster.Node) bool {
+	staying := slices.DeleteFunc(m.changeable(m.members), func(node cluster.Node) bool {
 		return slices.ContainsFunc(m.open, func(c change) bool { return c.node == node })
 	})
 	switch {

@@ -87,7 +87,7 @@ func (x *Changer) prepare(joins int, leaving []cluster.Node) (changes []change, 
 		return nil, fmt.Errorf("no spare node is left to add: %w", errors.ErrUnsupported)
 	}
 	for i, node := range leaving {
-		if !slices.Contains(m.members, node) || slices.Contains(leaving[:i], node) {
+		if !slices.Contains(m.changeable(m.members), node) || slices.Contains(leaving[:i], node) {
 			return nil, fmt.Errorf("%s has already left: %w", node, errors.ErrUnsupported)
 		}
 	}
@@ -184,7 +184,7 @@ func (x *Changer) request(ctx context.Context, c change) error {
 	return x.Guard.Do(ctx, what, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, x.Timeout/changeAttempts)
 		defer cancel()
-		return call(ctx, starter{x.Gated}, c.node)
+		return call(ctx, changing{x.Gated, x.Members}, c.node)
 	})
 }
 
@@ -193,11 +193,11 @@ func (x *Changer) believed(c change) bool {
 	m := x.Members
 	ctx, cancel := context.WithTimeout(context.Background(), x.ListTimeout)
 	defer cancel()
-	members := slices.DeleteFunc(m.Nodes(), func(node cluster.Node) bool { return node == c.node })
+	members := slices.DeleteFunc(m.changeable(m.Nodes()), func(node cluster.Node) bool { return node == c.node })
 	var believers int
 	for _, node := range members {
 		known, err := guard.Call(ctx, x.Guard, "the target's Members", func(ctx context.Context) ([]cluster.Node, error) {
-			return x.List(ctx, m, node)
+			return x.List(ctx, changing{m, m}, node)
 		})
 		switch {
 		case err != nil:
@@ -246,12 +246,18 @@ func (x *Changer) agree(ctx context.Context, c change, refusal error) error {
 	return nil
 }
 
-// A starter is a cluster whose Start does nothing if the node is running.
-type starter struct{ cluster.Cluster }
+// changing is the cluster as the target's functions see it. It has only the nodes whose role changes, and its Start does
+// nothing if the node is running.
+type changing struct {
+	cluster.Cluster
+	members *Cluster
+}
 
-func (s starter) Unwrap() cluster.Cluster { return s.Cluster }
+func (s changing) Nodes() []cluster.Node { return s.members.changeable(s.Cluster.Nodes()) }
 
-func (s starter) Start(ctx context.Context, node cluster.Node) error {
+func (s changing) Unwrap() cluster.Cluster { return s.Cluster }
+
+func (s changing) Start(ctx context.Context, node cluster.Node) error {
 	if s.State(node) == cluster.Running {
 		return nil
 	}

@@ -42,7 +42,7 @@ func (s *scripted) changer(t *testing.T) *Changer {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = recorder.Close() })
-	members := New(Config{Nodes: 3, Serving: cluster.Names(3), Workers: 6, Changes: true, Logs: logwatch.Dir(t.TempDir())})
+	members := New(Config{Nodes: 3, Workers: 6, Spares: cluster.Names(8)[3:], Logs: logwatch.Dir(t.TempDir())})
 	members.Cluster = s
 	return NewChanger(ChangerConfig{
 		Members: members, Gated: members, Recorder: recorder, Guard: &guard.Guard{Describe: strings.Clone, Logf: t.Logf},

@@ -8,18 +8,21 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // Config describes the initial members.
 type Config struct {
-	Nodes   int
-	Serving []cluster.Node // the nodes that clients may use
-	Workers int
-	Changes bool // whether nodes may join and leave
-	Logs    logwatch.Dir
-	Env     *runenv.Env
+	Nodes    int
+	Topology topology.Topology
+	Workers  int
+	Spares   []cluster.Node // the nodes that may join; none if the members never change
+	Role     string         // of the nodes that join and leave
+	Logs     logwatch.Dir
+	Env      *runenv.Env
 }
 
 // A Cluster is a world's cluster whose Nodes are only the current members. A node that has left
@@ -27,8 +30,10 @@ type Config struct {
 type Cluster struct {
 	// Cluster has all nodes, including spares. The caller sets it once the world has built it.
 	cluster.Cluster
-	env  *runenv.Env
-	logs logwatch.Dir
+	topology topology.Topology
+	role     string
+	env      *runenv.Env
+	logs     logwatch.Dir
 
 	mu      sync.Mutex
 	members []cluster.Node
@@ -40,15 +45,14 @@ type Cluster struct {
 	open    []change                        // changes whose outcome is unknown; nil if there are none
 }
 
-// New returns the initial members. If they may change, there are enough spares to replace every
-// member and add two more.
+// New returns the initial members.
 func New(c Config) *Cluster {
-	m := &Cluster{env: c.Env, logs: c.Logs, members: cluster.Names(c.Nodes)}
+	m := &Cluster{topology: c.Topology, role: c.Role, env: c.Env, logs: c.Logs, members: cluster.Names(c.Nodes), spares: c.Spares}
+	serving := m.Serving()
 	for i := range c.Workers {
-		m.homes = append(m.homes, c.Serving[i%len(c.Serving)])
+		m.homes = append(m.homes, serving[i%len(serving)])
 	}
-	if c.Changes {
-		m.spares = cluster.Names(min(2*c.Nodes+2, cluster.MaxNodes))[c.Nodes:]
+	if len(c.Spares) > 0 {
 		m.found = map[cluster.Node][]cluster.Node{}
 		for _, node := range m.members {
 			m.found[node] = slices.Clone(m.members)
@@ -89,6 +93,17 @@ func (m *Cluster) Nodes() []cluster.Node {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.members)
+}
+
+// Serving returns the current members that clients may use.
+func (m *Cluster) Serving() []cluster.Node { return xslices.Filter(m.Nodes(), m.topology.Serves) }
+
+// Tested returns the current members that are not dependencies.
+func (m *Cluster) Tested() []cluster.Node { return m.topology.Tested(m.Nodes()) }
+
+// changeable returns those of the nodes whose role may join and leave.
+func (m *Cluster) changeable(nodes []cluster.Node) []cluster.Node {
+	return m.topology.With(m.role, nodes)
 }
 
 // All returns the current and former members.
@@ -149,17 +164,18 @@ func (m *Cluster) HasAbandoned() bool {
 
 // rebalance spreads the workers evenly over the members, moving few of them. The caller holds mu.
 func (m *Cluster) rebalance() {
-	share, count := max(1, len(m.homes)/len(m.members)), map[cluster.Node]int{}
+	serving := xslices.Filter(m.members, m.topology.Serves)
+	share, count := max(1, len(m.homes)/len(serving)), map[cluster.Node]int{}
 	var moving []int
 	for worker, node := range m.homes {
-		if !slices.Contains(m.members, node) || count[node] == share {
+		if !slices.Contains(serving, node) || count[node] == share {
 			moving = append(moving, worker)
 			continue
 		}
 		count[node]++
 	}
 	for _, worker := range moving {
-		least := slices.MinFunc(m.members, func(a, b cluster.Node) int { return count[a] - count[b] })
+		least := slices.MinFunc(serving, func(a, b cluster.Node) int { return count[a] - count[b] })
 		m.homes[worker] = least
 		count[least]++
 	}

@@ -48,7 +48,7 @@ func (p *Prober) StartSampling(ctx context.Context) (stop func()) {
 		return func() {}
 	}
 	p.Sampler.Now = p.Now
-	return p.Sampler.Start(ctx, slices.Concat(p.Members.Nodes(), p.Members.Spares()))
+	return p.Sampler.Start(ctx, slices.Concat(p.Members.Tested(), p.Members.Spares()))
 }
 
 // Disagreed reports whether CompareMembers has found a disagreement.
@@ -69,7 +69,7 @@ func (p *Prober) CompareMembers(ctx context.Context, catchUp *history.CatchUp, t
 		})
 	}
 	p.views = Agreement{
-		Nodes: slices.DeleteFunc(p.Members.Nodes(), excluded), Read: read, Now: p.Now, Timeout: p.Timeout(),
+		Nodes: slices.DeleteFunc(p.Members.Tested(), excluded), Read: read, Now: p.Now, Timeout: p.Timeout(),
 	}.Run(ctx)
 }
 
@@ -77,7 +77,7 @@ func (p *Prober) CompareMembers(ctx context.Context, catchUp *history.CatchUp, t
 // or the replicated log if no probe reports an applied index. It returns nil without either.
 func (p *Prober) AwaitCatchUp(ctx context.Context) *history.CatchUp {
 	wait := Wait{
-		Members: slices.DeleteFunc(p.Members.Nodes(), p.Members.MayExit), Running: p.Members.Running, Now: p.Now,
+		Members: slices.DeleteFunc(p.Members.Tested(), p.Members.MayExit), Running: p.Members.Running, Now: p.Now,
 		MaxLag: p.MaxLag, Timeout: p.Timeout(),
 		Limit: p.AtMost(MaxTimeouts * p.Timeout()),
 	}

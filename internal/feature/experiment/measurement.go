@@ -82,7 +82,7 @@ func measuringTrial(t harness.Trial, left time.Duration) spec.Trial {
 	}
 	if schedule, ok := withCases(t, timing); ok {
 		trial.Nemesis, trial.Interval = schedule.Name(), nemesis.DefaultInterval
-		trial.Duration = time.Duration(len(schedule.Cases(nodesOf(t)))+1) * 3 * limit // The nemesis ends the phase earlier.
+		trial.Duration = time.Duration(len(holdsOf(schedule, t, nodesOf(t)))+1) * 3 * limit // The nemesis ends the phase earlier.
 	}
 	return trial
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
@@ -94,6 +95,11 @@ func newPlan(systems []System, measurements []measurement, available budget) pla
 	}
 	example := systems[first].Example
 	example.Nodes = len(measurements[first].Run.Manifest.Nodes)
+	for _, system := range systems {
+		if programs.Groups(system.Example.Target) > programs.Groups(example.Target) { // It has the most cases.
+			example.Target.Roles = system.Example.Target.Roles
+		}
+	}
 	// Clients need time to see what the system does after the failover.
 	observation := max(time.Second, 3*p.Timeout, time.Duration(float64(time.Second)*30/p.Rate))
 	p.cases, p.Duration = layOut(example, timings(slowest, observation), available)
@@ -136,7 +142,17 @@ func newLayout(t harness.Trial, timing cases.Timing) layout {
 		timing = withInterval(timing, interval)
 	}
 	schedule, _ := withCases(t, timing)
-	return layout{timing, schedule.Cases(t.Nodes)}
+	return layout{timing, holdsOf(schedule, t, t.Nodes)}
+}
+
+// holdsOf returns the lengths of a trial's cases. Each group of nodes has its own, and one may have a follower.
+func holdsOf(schedule nemesis.Schedule, t harness.Trial, nodes int) []time.Duration {
+	const casesPerGroup = 2
+	holds := schedule.Cases(nodes)
+	if groups := programs.Groups(t.Target); groups > 1 && len(holds) > 0 {
+		return slices.Repeat(holds[:1], casesPerGroup*groups+1)
+	}
+	return holds
 }
 
 func withInterval(timing cases.Timing, interval time.Duration) cases.Timing {
@@ -208,7 +224,7 @@ func layOut(t harness.Trial, options []cases.Timing, available budget) (cases.Ti
 // ownCases returns the time that the trial's faults need if the user has timed their cases.
 func ownCases(t harness.Trial) time.Duration {
 	schedule, _ := t.Nemesis.(nemesis.Schedule)
-	holds := schedule.Cases(t.Nodes)
+	holds := holdsOf(schedule, t, t.Nodes)
 	if len(holds) == 0 {
 		return 0
 	}

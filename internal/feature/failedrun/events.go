@@ -164,7 +164,7 @@ func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Eve
 		return cause.Event{Text: text, Calls: []string{d.Caller}, Node: d.Node, Time: d.Time}
 	}
 	f := e.fault
-	described := cause.Event{Text: f.String(), Kind: identity.KindOf(f.Family), Node: cmp.Or(f.Nodes...), Time: f.Begin}
+	described := cause.Event{Text: f.String(), Kind: identity.Of(f.Event), Node: cmp.Or(f.Nodes...), Time: f.Begin}
 	if f.Moment != nil && f.Moment.Writer != "" {
 		if point, err := sites.ParsePoint(f.Moment.Site); err == nil {
 			described.Node, described.Calls = f.Moment.Writer, []string{inspect.DescribeCall("?", path.Base(point.File), point.Line)}

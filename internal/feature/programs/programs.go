@@ -8,16 +8,29 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 )
 
-// First returns the program of the only node of a cluster in the named world.
+// First returns the program of the first node in the named world, of a cluster that has one node of each role.
 func First(target harness.Target, world string) (cluster.Program, error) {
-	nodes := cluster.Names(1)
+	all, err := OfRoles(target, world)
+	return all[0], err
+}
+
+// OfRoles is like [First], but returns a program for each role. It returns one also with an error.
+func OfRoles(target harness.Target, world string) (programs []cluster.Program, err error) {
+	nodes := cluster.Names(max(len(target.Roles), 1))
 	place := Placeholder(target, nodes, world)
-	place.Node, place.Roles = nodes[0], nil
+	for i, role := range target.Roles {
+		place.Roles[nodes[i]] = role.Name
+	}
 	place.Settings, _ = target.ResolveSettings(nil) // a trial reports invalid settings
-	return cluster.Spec{Program: target.Program}.ProgramAt(place)
+	for _, place.Node = range nodes {
+		program, invalid := cluster.Spec{Program: target.Program}.ProgramAt(place)
+		programs, err = append(programs, program), cmp.Or(err, invalid)
+	}
+	return programs, err
 }
 
 // UsesPackages reports whether any node of the target is a Go package.
@@ -113,4 +126,10 @@ func roles(target harness.Target, nodes []cluster.Node) map[cluster.Node]string 
 		}
 	}
 	return assigned
+}
+
+// Groups counts the target's groups of nodes; see package topology.
+func Groups(target harness.Target) int {
+	serves := slices.ContainsFunc(target.Roles, func(r harness.Role) bool { return r.Serves })
+	return 1 + xslices.Count(target.Roles, func(r harness.Role) bool { return r.Dependency || serves && !r.Serves })
 }

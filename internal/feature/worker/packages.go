@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
@@ -16,7 +17,7 @@ import (
 func BuildPackages(ctx context.Context, trial harness.Trial, progress io.Writer) error {
 	target := trial.Target
 	report := func(step string) { oneline.Fprintf(progress, "%s: %s\n", target, step) }
-	if _, attached := trial.World.(cluster.Standing); !attached {
+	if _, attached := trial.World.(cluster.Standing); !attached && trial.World.Name() != choice.Docker { // which builds its own
 		if err := gobuild.All(ctx, programs.Packages(trial, trial.World.Name()), IsVirtual(trial.World), report); err != nil {
 			return err
 		}

@@ -96,10 +96,12 @@ func (r Request) find(name string, target harness.Target) (world cluster.World, 
 
 // describe returns the facts that decide whether the target can run in the world that is asked for.
 func (r Request) describe(target harness.Target, asked string) choice.Target {
-	program, unknown := programs.First(target, choice.Docker)
+	all, unknown := programs.OfRoles(target, choice.Docker)
+	program := all[0]
 	t := choice.Target{
 		Name: target.String(), Package: programs.UsesPackages(target), Main: nodekind.Of(program) == nodekind.Main,
-		ImageOnly: program.Container.Only, Simulate: r.Simulate, Contain: len(target.Services.Names) > 0, Obstacle: target.WorldReason,
+		ImageOnly: slices.ContainsFunc(all, func(p cluster.Program) bool { return p.Container.Only }),
+		Simulate:  r.Simulate, Contain: len(target.Services.Names) > 0, Obstacle: target.WorldReason,
 	}
 	// A target file has no functions. It may refuse containers, or a single node.
 	t.Separate = (target.File != "" || unknown == nil && !program.IsFunction()) && !t.Package

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // defaultStart is how long a restarted node may take to listen, unless the trial sets that.
@@ -42,16 +43,16 @@ func Needed(run *history.Run, claim history.Availability) []Window {
 		switch family := f.Of(); {
 		case family.On == history.OnClocks:
 			return nil
-		case family.Cuts:
+		case family.Cuts && f.Port == "":
 			return cutOff(run.Members(f.Begin), f.Directed(), claim == history.WithPartialPartitions)
 		case f.Type == history.Crash, family.Away && f.Processes == "":
 			return f.Nodes
 		}
 		return run.Nodes() // A slow or failing node is neither healthy nor gone.
 	}
-	members := len(run.Members(0))
-	needsAll := claim == "" || len(run.Manifest.Roles) > 0 // A majority of the nodes may then be no quorum.
-	return windows(absences(run, hit), func(absent []string) bool { return len(absent) == 0 || !needsAll && 2*len(absent) < members })
+	members, layout := run.Members(0), topology.Of(run.Manifest)
+	needsAll := claim == "" || len(layout.Roles) > 0 && len(layout.Serving) == 0 // Earlier releases did not record the groups.
+	return windows(absences(run, hit), func(absent []string) bool { return len(absent) == 0 || !needsAll && layout.HasQuorum(members, absent) })
 }
 
 // OfNode returns the windows in which a node was up and its clients could reach it.

@@ -70,7 +70,7 @@ func Parse(text string) (id ID, err error) {
 		return id, nil
 	}
 	for name := range strings.SplitSeq(needs, " and ") {
-		if !kindName.MatchString(name) {
+		if !kindName.MatchString(string(Kind(name).General())) {
 			return id, fmt.Errorf(`%q is no kind of event; want names such as "restart" or "clock and partition"`, name)
 		}
 		id.Needs = append(id.Needs, KindOf(name))

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/effects"
 )
 
-// A Kind is a kind of event: Restart, or the name of a fault family.
+// A Kind is a kind of event: Restart, the name of a fault family, or what happened to a role, as in "db restarted".
 type Kind string
 
 // Restart is the kind of every event after which a node starts again from its files.
@@ -32,6 +32,35 @@ func KindsOf(family history.Family) []Kind {
 	return []Kind{KindOf(family.Name)}
 }
 
+// roleVerbs has what the kinds of events do to a role.
+var roleVerbs = map[Kind]string{Restart: "restarted", "partition": "cut off", "pause": "paused"}
+
+// Of returns the kind that names a fault best.
+func Of(fault history.Event) Kind {
+	general := KindOf(fault.Family)
+	if fault.Family == history.FamilyStop.Name {
+		general = Restart
+	}
+	if verb := roleVerbs[general]; fault.Role != "" && verb != "" && !fault.OnlyClients() {
+		return Kind(fault.Role + " " + verb)
+	}
+	return KindOf(fault.Family)
+}
+
+// General returns the kind without its role.
+func (k Kind) General() Kind {
+	_, did, _ := strings.Cut(string(k), " ")
+	for general, verb := range roleVerbs {
+		if verb == did {
+			return general
+		}
+	}
+	return k
+}
+
+// kindsOfFault returns all kinds that an injected fault belongs to.
+func kindsOfFault(fault history.Event) []Kind { return append(KindsOf(fault.Of()), Of(fault)) }
+
 // Before returns the kinds of the events that had begun by a time, which is the run's end if it is zero.
 func Before(run *history.Run, at time.Duration) (kinds []Kind) {
 	if run.Manifest.Age > 0 {
@@ -41,7 +70,7 @@ func Before(run *history.Run, at time.Duration) (kinds []Kind) {
 		switch {
 		case at > 0 && e.Time-e.Took > at:
 		case e.Type == history.Inject:
-			kinds = append(kinds, KindsOf(e.Of())...)
+			kinds = append(kinds, kindsOfFault(e)...)
 		case e.Type == history.Restart && e.Took > 0:
 			kinds = append(kinds, Restart)
 		}
@@ -69,7 +98,7 @@ func Hit(run *history.Run, kinds []Kind, node string, at time.Duration) bool {
 		case e.Time-e.Took > at:
 			return false
 		case e.Type == history.Inject:
-			needed := slices.ContainsFunc(KindsOf(e.Of()), func(k Kind) bool { return slices.Contains(kinds, k) })
+			needed := slices.ContainsFunc(kindsOfFault(e), func(k Kind) bool { return slices.Contains(kinds, k) })
 			return needed && (len(e.Nodes) == 0 || slices.Contains(e.Nodes, node))
 		}
 		return restarts && e.Type == history.Restart && e.Took > 0
@@ -86,11 +115,17 @@ func (k Kind) OnlyDelays() bool {
 	return effects.Of(history.Event{Family: string(k)}.Of()).OnlyDelays
 }
 
-// Essential returns the kinds that should name a finding, in order. It leaves out a restart that another kind implies,
+// Essential returns the kinds that should name a finding, in order. It leaves out what another kind implies,
 // and delays beside other events, because the next run with the same bug will be delayed in another way.
 func Essential(kinds []Kind) []Kind {
 	implied := slices.ContainsFunc(kinds, func(k Kind) bool { return len(KindsOf(history.Event{Family: string(k)}.Of())) > 1 })
-	essential := xslices.Filter(kinds, func(k Kind) bool { return !k.OnlyDelays() && (k != Restart || !implied) })
+	namesRole := func(general Kind) bool {
+		if general == Kind(history.FamilyStop.Name) {
+			general = Restart
+		}
+		return slices.ContainsFunc(kinds, func(k Kind) bool { return k != general && k.General() == general })
+	}
+	essential := xslices.Filter(kinds, func(k Kind) bool { return !k.OnlyDelays() && (k != Restart || !implied) && !namesRole(k) })
 	if len(essential) == 0 {
 		essential = slices.Clone(kinds)
 	}

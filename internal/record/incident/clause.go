@@ -51,7 +51,7 @@ func (f Incident) about(node string) string {
 	if node == "" || !slices.Contains(f.Nodes, node) {
 		return ""
 	}
-	who := peers(f.Nodes)
+	who := f.withRole(peers(f.Nodes))
 	if f.Processes != "" {
 		who = whose(f.Nodes, f.Processes)
 	}
@@ -84,6 +84,9 @@ func (f Incident) aboutLinks(node string) string {
 		}
 	}
 	family := f.Of()
+	if slices.Contains(f.Nodes, node) {
+		node = f.withRole(node)
+	}
 	var clauses []string
 	for _, direction := range []struct {
 		peers      []string

@@ -26,6 +26,9 @@ func (f Incident) Noun() string {
 	if f.Shape == marks.StalledGoroutine && f.Moment != nil {
 		return "goroutine stall"
 	}
+	if f.Of().Is(history.FamilyLostReply) {
+		return "lost reply"
+	}
 	if f.Write != nil && f.Mode == marks.Cut {
 		return "lost message"
 	} else if f.Write != nil {
@@ -40,8 +43,11 @@ func (f Incident) String() string {
 	if place := f.place(); place != "" {
 		text += " " + place
 	}
+	if f.Port != "" {
+		text += " on port " + f.Port
+	}
 	detail, _, _ := strings.Cut(" "+f.Detail, " via ") // In a stored event, the rest is how the world did it.
-	text += aside(strings.TrimSpace(detail)) + " " + f.period(family.Ends || family.Instant || f.Write != nil && f.Mode == marks.Cut)
+	text += aside(strings.TrimSpace(detail)) + " " + f.period(family.Ends || family.Instant || f.Write != nil && (f.Mode == marks.Cut || f.Mode == marks.Reset))
 	if f.Moment != nil && f.Moment.Writer != "" {
 		text += ", when " + f.Moment.String()
 	}
@@ -50,10 +56,13 @@ func (f Incident) String() string {
 
 func (f Incident) place() string {
 	nodes, links := plural.And(plural.Abridge(slices.Sorted(slices.Values(f.Nodes)), maxNodes)), f.Directed()
+	nodes = f.withRole(nodes)
 	switch family := f.Of(); {
-	case len(links) == 1:
+	case len(links) == 1 && family.Is(history.FamilyLostReply):
+		return "from " + links[0].From + " to " + f.withRole(links[0].To)
+	case len(links) == 1 && f.Role == "":
 		return "from " + links[0].From + " to " + links[0].To
-	case len(links) == 2 && links[0] == links[1].Opposite():
+	case len(links) == 2 && links[0] == links[1].Opposite() && f.Role == "":
 		return "between " + links[0].From + " and " + links[0].To
 	case len(links) > 0 && nodes == "":
 		return "on " + plural.Count(len(links), "link")
@@ -67,6 +76,14 @@ func (f Incident) place() string {
 	return "on " + nodes
 }
 
+// withRole puts the victims' role before their names.
+func (f Incident) withRole(nodes string) string {
+	if f.Role == "" || nodes == "" {
+		return nodes
+	}
+	return f.Role + " " + nodes
+}
+
 // Name names an event in the words of a schedule, such as "partition majority-minority n1 n2".
 func Name(e history.Event) string {
 	const limit = 12
@@ -74,9 +91,15 @@ func Name(e history.Event) string {
 	if e.Type == history.Crash {
 		words = []string{"crash of"}
 	}
+	if !strings.HasSuffix(e.Shape, "="+e.Role) {
+		words = append(words, e.Role)
+	}
 	words = append(words, e.Nodes[:min(len(e.Nodes), limit)]...)
 	if more := len(e.Nodes) - limit; more > 0 {
 		words = append(words, "and "+plural.Digits(more)+" more")
+	}
+	if e.Port != "" {
+		words = append(words, "port="+e.Port)
 	}
 	if e.Processes != "" {
 		words = append(words, "@"+e.Processes)

@@ -34,7 +34,7 @@ func neededKinds(run *history.Run, v anomaly.Violation) []identity.Kind {
 		return kinds
 	}
 	if faults := Faults(run, v); len(c.Events) == 0 && (!replayed || c.Undecided > 0) && len(faults) > 0 && faults[0].Linked {
-		return []identity.Kind{identity.KindOf(faults[0].Family)} // which the summary calls the likely cause
+		return []identity.Kind{identity.Of(faults[0].Event)} // which the summary calls the likely cause
 	}
 	left := *run
 	left.Events = xslices.Filter(run.Events, func(e history.Event) bool {

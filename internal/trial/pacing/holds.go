@@ -95,7 +95,8 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 	}
 	d.considered = true
 	class, outage := d.class(), p.inOutage(now, d)
-	blind := d.fault.NoLeader && d.fault.Of().Cuts // it may have hit a leader that goes on serving
+	stateless := slices.ContainsFunc(d.fault.Nodes, func(node string) bool { return slices.Contains(p.config.Stateless, node) })
+	blind := d.fault.NoLeader && d.fault.Of().Cuts && !stateless // it may have hit a leader that goes on serving
 	reference, known := p.slowest[class]
 	essential, fruitless := false, p.fruitless[holdClass{class, d.plain()}]
 	switch {

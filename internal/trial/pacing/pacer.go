@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -55,6 +56,8 @@ type Config struct {
 	Kinds history.Kinds
 	// HasLeader means that the system names its leaders, and NoFailover that it never replaces one.
 	HasLeader, NoFailover bool
+	// Stateless are the nodes among which no leader is suspected, unless the system names one or an outage shows it.
+	Stateless []cluster.Node
 	// Cuts means that the schedule has partitions.
 	Cuts bool
 	// Observe means that failovers are recorded even if the schedule is not paced.

@@ -65,6 +65,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 	if run.IsTrial() {
 		s.Add("tested", fmt.Sprintf("%s (%s answered), %s, seed %d",
 			plural.Count(figures.Operations, "operation"), plural.Digits(figures.OK), Faults(figures.Faults), run.Manifest.Seed))
+		s.addRoles(run.Manifest)
 	}
 	if figures.Settling < 0 { // An update that seems lost may only be late.
 		s.Add("timing", run.Timing())
@@ -107,6 +108,9 @@ func (s *Summary) Show(run *history.Run, v anomaly.Violation) {
 	s.Sentence, s.Cause = v.Title()+": "+statement.Sentence, statement.Rows
 	s.Finding = cause.Identity(run, v)
 	s.Witness = WitnessLines(Marked(v), v.Elements, run.History.Untimed)
+	if advice := persistenceAdvice(run, v); advice != "" {
+		s.Rows = slices.Insert(s.Rows, 0, Row{Label: "note", Text: advice})
+	}
 	if notes := WitnessNotes(v, run.History.Operations); len(notes) > 0 {
 		s.Rows = slices.Insert(s.Rows, 0, Row{Label: "note", Text: strings.Join(notes, " ")})
 	}

@@ -32,6 +32,18 @@ func (p Platform) SimulatesPackages() bool {
 	return p.OS == "linux" && (p.Arch == "amd64" || p.Arch == "arm64")
 }
 
+// MixObstacle returns why the simulation is not the default for Go servers beside executables, or "". It is the default
+// if those are only dependencies. Tested names a role under test that is an executable, if there is one.
+func (p Platform) MixObstacle(tested string) string {
+	switch {
+	case tested != "":
+		return "the executable of role " + tested + " is simulated only on request"
+	case p != Platform{"linux", "amd64"}:
+		return "only linux/amd64 simulates dependencies that are not Go packages"
+	}
+	return ""
+}
+
 // A Target has the facts about a target that decide its world.
 type Target struct {
 	Name, Own           string // Own is the world that it names itself
@@ -59,8 +71,8 @@ func (p Platform) Choose(t Target, asked string) (world, reason string, err erro
 		return world, "", nil
 	case t.ImageOnly && !cluster.Contained(world) && world != Sim:
 		return "", "", fmt.Errorf("--world %s: %s runs only in containers; use --world docker or sim, or omit the flag", world, t.Name)
-	case t.Package && cluster.Contained(world):
-		return "", "", fmt.Errorf("--world %s: %s is built from a Go package, which cannot run in a container; use --world sim, process or netns", world, t.Name)
+	case t.Package && cluster.Contained(world) && world != Docker:
+		return "", "", fmt.Errorf("--world %s: %s is built from a Go package, which cannot run in a pod; use --world sim, process, netns or docker", world, t.Name)
 	default:
 		return world, "", nil
 	}

@@ -22,6 +22,8 @@ type Case struct {
 	// for a series of short faults, and "all" for the whole faults phase. Those two have no Family and no sides.
 	Role   string `json:"role"`
 	Family string `json:"family,omitempty"`
+	// Victims names the nodes by their role in the system, as in "db" or "one api". It is empty if Role says enough.
+	Victims string `json:"victims,omitempty"`
 	// NoLeader means that no leader was known, so that an arbitrary node took the Role.
 	NoLeader bool `json:"no_leader,omitempty"`
 	// NoMajority means that at most half of the nodes could reach each other. The "majority" is then the nodes
@@ -72,9 +74,10 @@ const wholePhase = "all"
 type caseKey struct {
 	role, family string
 	noMajority   bool
+	victims      string
 }
 
-func (c Case) key() caseKey { return caseKey{c.Role, c.Family, c.NoMajority} }
+func (c Case) key() caseKey { return caseKey{c.Role, c.Family, c.NoMajority, c.Victims} }
 
 func (k caseKey) single() bool { return k.role != cases.Mixed && k.role != wholePhase }
 
@@ -106,7 +109,7 @@ func (k caseKey) title() string {
 		victim = "nodes"
 	}
 	verbs := map[string]string{"partition": "cut off", "kill": "killed", "pause": "paused", "stop": "stopped", "powerloss": "without power"}
-	title := victim + " " + cmp.Or(verbs[k.family], "under "+k.family)
+	title := cmp.Or(k.victims, victim) + " " + cmp.Or(verbs[k.family], "under "+k.family)
 	if k.noMajority {
 		title += ", no majority"
 	}
@@ -189,7 +192,7 @@ func (s *System) addFault(f measure.Fault) {
 	if c.key().single() {
 		c.Family = view.Clean(f.Event.Family, 20)
 		c.NoLeader = f.Event.NoLeader && f.Role != cases.Unaimed
-		c.NoMajority = !f.Quorum
+		c.NoMajority, c.Victims = !f.Quorum && f.Victims == "", view.Clean(f.Victims, 60)
 	}
 	i := slices.IndexFunc(s.Cases, func(other Case) bool { return other.key() == c.key() && other.NoLeader == c.NoLeader })
 	if i < 0 {

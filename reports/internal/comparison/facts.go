@@ -231,7 +231,9 @@ func (s System) missingCases(runs []view.Cleaned) []string {
 		}
 	}
 	for _, key := range decidingCases {
-		add(key, "not among the faults")
+		if !slices.ContainsFunc(s.Cases, func(c Case) bool { return c.Victims != "" }) { // Its roles have cases of their own.
+			add(key, "not among the faults")
+		}
 	}
 	return xslices.Map(slices.Sorted(maps.Keys(titles)), func(reason string) string {
 		return strings.Join(titles[reason], ", ") + " (" + reason + ")"

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // A Fault is a single fault, or a series of them if its Role is cases.Mixed.
@@ -29,6 +30,8 @@ type Fault struct {
 	Loss    Loss
 	// Recovery is the time from the healing until the system was whole again, or negative if that was not seen.
 	Recovery time.Duration
+	// Victims names them by their role, as in "db" or "one api", unless Role says enough.
+	Victims string
 	// Undecided says why the figures would mislead, and what to change. It is empty if they are sound.
 	Undecided string
 
@@ -90,7 +93,7 @@ func injected(run *history.Run, phase Span) (faults []Fault) {
 		if e.Type != history.Inject || e.Case == cases.Search || !phase.Contains(e.Time) {
 			continue
 		}
-		f := Fault{Span: Span{From: e.Time, To: phase.To}, Event: e, Role: RoleOf(e), healed: phase.To}
+		f := Fault{Span: Span{From: e.Time, To: phase.To}, Event: e, Role: RoleOf(e), Victims: VictimsOf(run, e), healed: phase.To}
 		if f.Role == cases.Mixed && e.Of().On == history.OnClocks {
 			continue
 		}
@@ -123,6 +126,27 @@ func RoleOf(e history.Event) string {
 		return cases.Leader
 	}
 	return cases.Follower
+}
+
+// VictimsOf returns Fault.Victims for an event. A leader or a follower gets its role only if several roles have leaders.
+func VictimsOf(run *history.Run, e history.Event) string {
+	t, part := topology.Of(run.Manifest), RoleOf(e)
+	leadsElsewhere := func(other history.Event) bool {
+		return other.Case == cases.Leader && other.Role != "" && other.Role != e.Role
+	}
+	switch {
+	case e.Role == "" || part == cases.Mixed || e.Of().On == history.OnClocks || len(t.Groups(run.Manifest.Nodes)) == 1:
+		return ""
+	case part != cases.Unaimed && slices.ContainsFunc(run.Events, leadsElsewhere):
+		return e.Role + " " + part
+	case part != cases.Unaimed:
+		return ""
+	case len(e.Nodes) == len(t.With(e.Role, run.Manifest.Nodes)):
+		return e.Role
+	case len(e.Nodes) == 1:
+		return "one " + e.Role
+	}
+	return "part of " + e.Role
 }
 
 // divide assigns the nodes to the sides.

@@ -59,6 +59,7 @@ type packedRun struct {
 	Keys     []string           `json:"keys"`
 	Errors   []string           `json:"errors"`
 	Nodes    []string           `json:"nodes"`
+	Roles    map[string]string  `json:"roles,omitempty"` // by node
 	Lanes    []packedLane       `json:"lanes"`
 	Families []string           `json:"families"` // of faults, each with a lane of its own
 	Faults   []Fault            `json:"faults"`
@@ -90,6 +91,12 @@ func newWholeRun(run *history.Run, e Cleaned) (*wholeRun, error) {
 	}
 	notable := moments(e)
 	packing := packing{packed: newPackedRun(e, notable[0]), lanes: map[int]int{}, sides: statistics.SidesOf(run)}
+	for node, role := range run.Manifest.Roles {
+		if packing.packed.Roles == nil {
+			packing.packed.Roles = map[string]string{}
+		}
+		packing.packed.Roles[Clean(node, textLimit)] = Clean(role, textLimit)
+	}
 	until, total := drawnUntil(&run.History)
 	packing.operations = make([]packedOperation, 0, min(total, maxDrawn))
 	for o := range run.History.Each() {

@@ -246,7 +246,7 @@ const cut = (text, most) => text.length > most ? text.slice(0, most - 1) + "…"
 function drawNames() {
 	for (const [family, y] of rows.faults) write(cut(family, 15), gutter - 8, y + 8, "faint", "right")
 	if (rows.leaders) write("leader", gutter - 8, rows.leaders + 8, "faint", "right")
-	for (const {node, y} of rows.nodes) write(cut(node || "clients", 15), 4, y + 7, "ink")
+	for (const {node, y} of rows.nodes) write(cut([node || "clients", run.roles?.[node]].filter(Boolean).join(" "), 15), 4, y + 7, "ink")
 	for (const {lane, y, height} of rows.lanes) if (height >= 10) write(processes(lane), gutter - 8, y + height / 2, "faint", "right")
 }
 

@@ -1,0 +1,58 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// gracefulStop is how long an examination lets a dependency take to exit.
+const gracefulStop = 10 * time.Second
+
+// restartOtherRoles restarts one node of each role but that of e.Killed, one after another.
+func (e *examiner) restartOtherRoles(ctx context.Context) error {
+	for i, role := range e.Target.Roles {
+		stage := e.layout.stages[i]
+		if len(stage.nodes) == 0 || slices.Contains(stage.nodes, e.Killed) {
+			continue
+		}
+		node := stage.nodes[0]
+		e.tell("restarting %s of role %s …", node, role.Name)
+		if err := e.restartNode(ctx, node, role.Dependency, stage); err != nil {
+			return fmt.Errorf("restart %s of role %s: %w", node, role.Name, err)
+		}
+		e.Restarted = append(e.Restarted, node)
+	}
+	return nil
+}
+
+// restartNode returns when the node listens as it did before, and its role is ready.
+func (e *examiner) restartNode(ctx context.Context, node cluster.Node, gracefully bool, role stage) (err error) {
+	listened := listensOnAny(ctx, e.cluster, node, e.Target.Ports)
+	if stopper, ok := cluster.As[cluster.Stopper](e.cluster); ok && gracefully {
+		_, err = stopper.Stop(ctx, node, gracefulStop)
+	} else {
+		err = e.cluster.Kill(ctx, node)
+	}
+	if err = cmp.Or(err, e.cluster.Start(ctx, node)); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, e.recoveryTimeout)
+	defer cancel()
+	if listened {
+		err = awaitListening(ctx, e.cluster, node, e.Target.Ports)
+	}
+	if err != nil || role.ready == nil {
+		return err
+	}
+	for {
+		err = e.guard.Do(ctx, role.what, func(ctx context.Context) error { return role.ready(ctx, e.cluster) })
+		if err == nil || !rest(ctx, listenProbe) {
+			return err
+		}
+	}
+}

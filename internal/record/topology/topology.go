@@ -1,0 +1,100 @@
+// Package topology says which nodes of a system belong together.
+//
+// Majorities, leaders and failovers belong to a group of nodes. The roles that serve clients form one group, because they
+// are often only the founder and the other members of one cluster. Every other role is a group of its own. A system
+// without roles is one group.
+package topology
+
+import (
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+// A Group is a set of nodes that can take over from each other.
+type Group struct {
+	// Role is empty if the nodes have several roles or none.
+	Role  string
+	Nodes []string
+	// Serves means that clients connect to the nodes, and Dependency that the nodes are not under test.
+	Serves, Dependency bool
+}
+
+// A Topology describes the nodes of a system, including those that may join later. The zero value has no roles.
+type Topology struct {
+	// Roles has the role of each node.
+	Roles map[string]string
+	// Serving and Dependencies name roles. If Serving is empty, all roles but the dependencies serve.
+	Serving, Dependencies []string
+}
+
+// Of returns the topology of a run.
+func Of(m history.Manifest) Topology { return Topology{m.Roles, m.ServingRoles, m.DependencyRoles} }
+
+// IsDependency reports whether the node is not under test.
+func (t Topology) IsDependency(node string) bool {
+	return slices.Contains(t.Dependencies, t.Roles[node])
+}
+
+// Serves reports whether clients connect to the node.
+func (t Topology) Serves(node string) bool {
+	return slices.Contains(t.Serving, t.Roles[node]) || len(t.Serving) == 0 && !t.IsDependency(node)
+}
+
+// Tested returns those of the nodes that are not dependencies.
+func (t Topology) Tested(nodes []string) []string {
+	return slices.DeleteFunc(slices.Clone(nodes), t.IsDependency)
+}
+
+// With returns those of the nodes that have the role.
+func (t Topology) With(role string, nodes []string) []string {
+	return xslices.Filter(nodes, func(node string) bool { return t.Roles[node] == role })
+}
+
+// RoleOf returns the role that all the nodes have, or "".
+func (t Topology) RoleOf(nodes []string) string {
+	if len(nodes) == 0 || len(t.With(t.Roles[nodes[0]], nodes)) < len(nodes) {
+		return ""
+	}
+	return t.Roles[nodes[0]]
+}
+
+// Together reports whether two nodes are in one group.
+func (t Topology) Together(a, b string) bool {
+	sharesClients := func(node string) bool { return t.Serves(node) && !t.IsDependency(node) }
+	return t.Roles[a] == t.Roles[b] || sharesClients(a) && sharesClients(b)
+}
+
+// Groups divides the nodes into groups, and keeps their order.
+func (t Topology) Groups(nodes []string) (groups []Group) {
+	for _, node := range nodes {
+		if !slices.ContainsFunc(groups, func(g Group) bool { return slices.Contains(g.Nodes, node) }) {
+			groups = append(groups, t.GroupOf(node, nodes))
+		}
+	}
+	return groups
+}
+
+// GroupOf returns the group of a node among the given ones.
+func (t Topology) GroupOf(node string, nodes []string) Group {
+	peers := xslices.Filter(nodes, func(other string) bool { return t.Together(node, other) })
+	return Group{t.RoleOf(peers), peers, t.Serves(node), t.IsDependency(node)}
+}
+
+// Needs returns how many of the group's nodes a system needs if it claims to be available with a majority. Nothing is
+// known about what a dependency survives.
+func (g Group) Needs() int {
+	if g.Dependency {
+		return len(g.Nodes)
+	}
+	return len(g.Nodes)/2 + 1
+}
+
+// HasQuorum reports whether every group of the members keeps the nodes that it needs without the absent ones.
+func (t Topology) HasQuorum(members, absent []string) bool {
+	return !slices.ContainsFunc(t.Groups(members), func(g Group) bool {
+		gone := xslices.Count(absent, func(node string) bool { return t.Together(node, g.Nodes[0]) })
+		return len(g.Nodes)-gone < g.Needs()
+	})
+}

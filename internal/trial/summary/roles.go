@@ -1,0 +1,50 @@
+package summary
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
+)
+
+// addRoles lists the nodes of each role, as in "db: n1 (dependency); api: n2 n3".
+func (s *Summary) addRoles(m history.Manifest) {
+	if len(m.Roles) == 0 {
+		return
+	}
+	t := topology.Of(m)
+	roles := xslices.Distinct(xslices.Map(m.Nodes, func(node string) string { return m.Roles[node] }))
+	s.Add("roles", strings.Join(xslices.Map(roles, func(role string) string {
+		text := role + ": " + strings.Join(t.With(role, m.Nodes), " ")
+		if slices.Contains(t.Dependencies, role) {
+			text += " (dependency)"
+		}
+		return text
+	}), "; "))
+}
+
+// persistenceAdvice returns a hint if a dependency may have forgotten its data in a restart, or "". That is so if the
+// witness has operations from before and after one.
+func persistenceAdvice(run *history.Run, v anomaly.Violation) string {
+	t := topology.Of(run.Manifest)
+	var first, last time.Duration = history.Never, 0
+	for _, o := range v.Witness {
+		first, last = min(first, o.Invoke), max(last, o.Invoke)
+	}
+	for _, f := range incident.Until(run.Events, last) {
+		restarted := effects.Of(f.Of()).Restarts && slices.ContainsFunc(f.Nodes, t.IsDependency)
+		if restarted && first < f.End {
+			return fmt.Sprintf("this spans the restart of the dependency %s at %s; check that it persists its data, in the node's data directory or a volume",
+				cmp.Or(f.Role, f.Nodes[0]), incident.Seconds(f.Begin))
+		}
+	}
+	return ""
+}

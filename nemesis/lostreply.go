@@ -1,0 +1,32 @@
+package nemesis
+
+import (
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
+)
+
+// usualReplies is among how many replies the lost one is chosen by default. The first one on an idle connection would
+// never be the one to a commit.
+const usualReplies = 8
+
+// lostReply discards the answer to a request that has arrived. A caller that sends the request again applies it twice.
+var lostReply = Family{
+	Family: history.FamilyLostReply,
+	Doc:    "discard one reply on an established connection, which then resets or hangs",
+	action: "discard a reply to",
+	Needs:  []cluster.Fault{cluster.CutFault, cluster.DelayFault},
+	ByName: true,
+	Shapes: []Shape{
+		{Name: "one", Doc: "one random node", AtLeast: 2, Choose: deaf},
+		{Name: "leader", Doc: "the leader", Leader: true, byName: true, AtLeast: 2, Choose: deaf},
+		{Name: "clients-all", Doc: "a client", clients: true, AtLeast: 1, Choose: answersOfAll},
+		{Name: "clients-leader", Doc: "a client of the leader", Leader: true, clients: true, AtLeast: 1, Choose: answersOfFirst},
+	},
+	Modes: []Mode{
+		{Name: marks.Reset, Doc: "reset the connection instead of delivering the reply", holds: true},
+		{Name: "hang", Doc: "deliver nothing more on the connection, and reset it when the fault heals", holds: true},
+	},
+}
+
+func answersOfAll(order []cluster.Node) Victims { return Victims{order, from(order, clients)} }
