@@ -116,7 +116,7 @@ func (m *Mix) allows(d *draw, f fault) bool {
 			family = custom.Family
 		}
 	}
-	return !anyOf(identity.KindsOf(family), d.avoided)
+	return !anyOf(identity.KindsOf(family), xslices.Map(d.avoided, identity.Kind.General))
 }
 
 // withoutAvoided removes the faults that the seed avoids, and the modifiers if nothing else is left.

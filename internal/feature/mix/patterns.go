@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
 // A pattern adds faults, and may ask for a load, that suit one class of bugs. Such bugs need several conditions at
@@ -129,7 +127,7 @@ func (s *schedule) fullDisks() {
 // that was synced, so a correct system survives that.
 func (s *schedule) onAllDisks(f fault) fault {
 	if s.nodes > 0 && usually(s.random) {
-		f.shape = strings.Join(cluster.Names(s.nodes), ",")
+		f.shape = strings.Join(s.tested, ",")
 	}
 	return f
 }
@@ -138,7 +136,7 @@ func (s *schedule) onAllDisks(f fault) fault {
 func (s *schedule) contestedElections() {
 	s.repeat(s.oneOf("partition:isolated", "partition:isolated", "pause:all", "partition:leader", "partition:link"), span{400 * ms, 900 * ms}, span{700 * ms, 1400 * ms})
 	if f := s.oneOf("kill", "kill", "powerloss"); s.nodes > 0 {
-		f.shape = cluster.Names(s.nodes)[s.random.IntN(s.nodes)]
+		f.shape = s.tested[s.random.IntN(len(s.tested))]
 		s.repeat(f, span{ms, 3 * ms}, span{50 * ms, 300 * ms})
 	}
 	if either(s.random) {

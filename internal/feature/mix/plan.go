@@ -87,10 +87,12 @@ func (m *Mix) drawFaults(d *draw, t spec.Trial) *schedule {
 		vocabulary: vocabulary{}, triggers: triggerSource{target.Moments, target.Elected, d.learned.triggers, d.learned.started, d.learned.takeover}, random: d.random,
 		nodes: cmp.Or(t.Nodes, len(target.Services.Names)), duration: t.Duration, untimed: !m.virtual || t.Interval != 0 || len(t.Waits) > 0,
 		aged: t.Age > 0, knowsLeader: m.knowsLeader(),
+		fixedTiming: t.Interval != 0 || len(t.Waits) > 0, elects: m.mayElect(), serves: m.serves,
 		leaderless:    m.isLeaderless(),
 		ordersByClock: m.needs(guarantee.SmallClockErrors),
 		allowsAbsence: m.deletesIn(t.Workload) && m.fixed.Duration <= m.longestAbsence() && t.Interval == 0 && len(t.Waits) == 0,
 	}
+	s.tested = testedNodes(m.target, s.nodes)
 	for g, words := range m.faults {
 		s.vocabulary[g] = xslices.Filter(words, func(w option[word]) bool { return m.allows(d, w.value.fault) })
 	}

@@ -52,7 +52,7 @@ func requestedFaults(c Config, fixed spec.Trial) (r request) {
 // leaves r.mixed false, if seeds must keep the request's words.
 func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 	all := newVocabulary(ctx, c, size)
-	known := slices.Concat(all[outages], all[degraders], all[clocks], all[members])
+	known := slices.Concat(all[outages], all[degraders], all[clocks], all[members], all[betweenRoles])
 	optional := strings.Split(spec.DefaultNemesis, ",") // which a trial may skip and still pass
 	if r.asked.All {
 		optional = allFamilies()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -19,8 +20,12 @@ type schedule struct {
 	untimed       bool // all words share the trial's interval
 	aged          bool
 	knowsLeader   bool
-	leaderless    bool // its replicas accept updates on their own, and merge them
-	ordersByClock bool // every clock error excuses some lost writes
+	leaderless    bool           // its replicas accept updates on their own, and merge them
+	ordersByClock bool           // every clock error excuses some lost writes
+	fixedTiming   bool           // the user has set the interval
+	elects        bool           // see mayElect
+	tested        []cluster.Node // see testedNodes
+	serves        func(workload string) bool
 	allowsAbsence bool // see longAbsence
 
 	words        faults
@@ -47,6 +52,9 @@ func (s *schedule) draw(d *draw) {
 		dimension, options = "pattern of one node", localPatterns
 	case s.leaderless:
 		options = replicaPatterns
+	}
+	if len(s.vocabulary[betweenRoles]) > 0 {
+		options = s.withRoles(options)
 	}
 	if s.allowsAbsence && !s.aged && s.nodes != 1 {
 		options = s.withAbsence(options)

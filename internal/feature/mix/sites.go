@@ -123,7 +123,7 @@ func (m *Mix) drawWithSites(d *draw) plan {
 	if aged { // it is there to run rare code
 		a = deal(d, "sites of an old cluster", []option[attack]{{follow, 4}, {crash, 1}, {stall, 1}, {attacks[0].value, 2}})
 	} else if m.freeServer && len(d.learned.sites) > 0 {
-		a = deal(d, "sites", attacks)
+		a = deal(d, "sites", m.attacks())
 	}
 	first, found := a.chooseSite(d, func(k knownSite) bool { return k.trial.Age > m.fixed.Age == aged && (!a.rare || !k.common) })
 	var p plan
@@ -145,12 +145,18 @@ func (m *Mix) drawWithSites(d *draw) plan {
 	if !found || len(allowed) == 0 || p.absence {
 		return p
 	}
+	if a.name == stalledCalls.name {
+		p.Timeout, p.Duration = cmp.Or(fixed.Timeout, veryPatient), cmp.Or(fixed.Duration, max(p.Duration, manyElections))
+	}
 	count, taken := min(1+d.random.IntN(2*a.count-1), sites.MaxBreakpoints-p.faults.siteTriggers()), map[sites.Point]bool{}
 	for site := first; found && len(taken) < count; {
 		taken[pointAt(site.Site)] = true
 		f := site.aim(d.random, named(choose(d.random, allowed)), p.Duration, count)
 		if a.rare && f.restarts() {
 			f.after = span{5 * ms, max(p.Duration/8, 5*ms)}.choose(d.random)
+		}
+		if a.name == stalledCalls.name {
+			f = outlastingLeases(d.random, f)
 		}
 		p.faults.add(f)
 		site, found = a.chooseSite(d, func(k knownSite) bool {

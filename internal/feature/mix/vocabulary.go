@@ -28,10 +28,11 @@ const (
 	namedSteps              // the same, if the target names its protocol steps
 	diskErrors
 	maintenance
-	operations // the part of that which the target implements
-	upgrades   // if the target has another version
-	liveness   // if it claims to be available with a quorum
-	noFaults   // unless faults were requested
+	operations   // the part of that which the target implements
+	upgrades     // if the target has another version
+	liveness     // if it claims to be available with a quorum
+	betweenRoles // if the target has several groups of nodes
+	noFaults     // unless faults were requested
 )
 
 // A word is a fault without timing, and the smallest cluster that it can be injected into.
@@ -127,7 +128,8 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	if len(c.Trial.Target.Moments) > 0 {
 		v[namedSteps] = v[triggered]
 	}
-	if len(c.Trial.Target.Roles) == 0 && promisesService(c.Trial.Target.Claim) {
+	v[betweenRoles] = supported(roleWords(c.Trial.Target), "")
+	if promisesService(c.Trial.Target.Claim) {
 		v[liveness] = []option[word]{{word{named("liveness"), 2}, 1}}
 	}
 	return v
