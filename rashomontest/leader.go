@@ -25,11 +25,14 @@ func (s System) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.L
 		leads bool
 		err   error
 	}
-	nodes := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return c.State(node) == cluster.Running })
+	query := func(node cluster.Node) func(context.Context, string) (bool, error) {
+		return s.as(s.roleOf(c, node)).Leader
+	}
+	nodes := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return c.State(node) == cluster.Running && query(node) != nil })
 	answers := make(chan answer, len(nodes))
 	for _, node := range nodes {
 		go func() {
-			leads, err := s.Leader(ctx, c.Address(node))
+			leads, err := query(node)(ctx, c.Address(node))
 			answers <- answer{node, leads, err}
 		}()
 	}
@@ -50,5 +53,10 @@ func (s System) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.L
 		return nil, errors.Join(append(errs, ctx.Err())...)
 	}
 	slices.Sort(leaders)
-	return xslices.Map(leaders, func(node cluster.Node) harness.Leadership { return harness.Leadership{Node: node} }), nil
+	return xslices.Map(leaders, func(node cluster.Node) harness.Leadership {
+		if own := s.roleOf(c, node); own.Leader != nil {
+			return harness.Leadership{Node: node, Shard: own.Name}
+		}
+		return harness.Leadership{Node: node}
+	}), nil
 }

@@ -15,6 +15,8 @@ type Node struct {
 	// Name is "n1", "n2" and so on, and ID is its number.
 	Name string
 	ID   int
+	// Role is the name of the node's role, or empty.
+	Role string
 	// Listen is the TCP address to serve on, for clients and for peers.
 	Listen string
 	// ListenPorts has the address to serve on for each of the system's Ports.
@@ -30,6 +32,7 @@ type Node struct {
 type Peer struct {
 	Name string
 	ID   int
+	Role string
 	// Address leads to the peer's Listen. Among local processes, it differs from one node to another.
 	Address string
 	// Ports has the address of each of the system's Ports. These are the same for all nodes, so a server
@@ -44,14 +47,19 @@ func (n Node) JoinPeers(separator, format string) string {
 	return strings.Join(parts, separator)
 }
 
+// PeersOf returns the nodes of a role, in order.
+func (n Node) PeersOf(role string) []Peer {
+	return xslices.Filter(n.Peers, func(peer Peer) bool { return peer.Role == role })
+}
+
 func nodeAt(place cluster.Place) Node {
-	n := Node{Name: place.Node, Listen: place.Listen, Data: place.Data, ListenPorts: map[string]string{}}
+	n := Node{Name: place.Node, Role: place.Roles[place.Node], Listen: place.Listen, Data: place.Data, ListenPorts: map[string]string{}}
 	for name, port := range place.Ports {
 		n.ListenPorts[name] = port.Listen
 	}
 	names := cluster.Names(len(place.Peers))
 	for i, name := range names {
-		n.Peers = append(n.Peers, Peer{Name: name, ID: i + 1, Address: place.Peers[name], Ports: maps.Clone(place.Public[name])})
+		n.Peers = append(n.Peers, Peer{Name: name, ID: i + 1, Role: place.Roles[name], Address: place.Peers[name], Ports: maps.Clone(place.Public[name])})
 	}
 	n.ID = slices.Index(names, place.Node) + 1
 	return n

@@ -9,9 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
@@ -21,13 +23,30 @@ import (
 // rashomontest/containers.
 type Containers func(nodeAt func(cluster.Place) Node) cluster.World
 
+// Compose describes a system's nodes by a Compose file. Create it with package rashomontest/compose.
+type Compose func(ports []string) (cluster.Services, func(cluster.Place) cluster.Program, []string, error)
+
+// useCompose gives the target the nodes of the Compose file.
+func (s System) useCompose(target *harness.Target) (err error) {
+	target.Services, target.Program, target.Notes, err = s.Compose(s.Ports)
+	target.Services.HostNames = s.HostNames
+	target.Ports = xslices.Map(s.Ports, func(entry string) string {
+		name, _, _ := strings.Cut(entry, ":")
+		return name
+	})
+	target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, len(target.Services.Names))
+	return err
+}
+
 // validateProgram checks the fields that say how a node runs.
 func (s System) validateProgram() error {
 	_, attached := s.World.(cluster.Standing)
-	kinds := []bool{s.Package != "", s.Command != "" || s.Image != "", s.Containers != nil, s.Main != nil}
+	kinds := []bool{s.Package != "", s.Command != "" || s.Image != "", s.Containers != nil, s.Compose != nil, s.Main != nil}
 	switch {
 	case len(slices.DeleteFunc(kinds, func(set bool) bool { return !set })) != 1:
-		return errors.New("a System needs exactly one of Package, Command, Image, Containers and Main")
+		return errors.New("a System needs exactly one of Package, Command, Image, Containers and Main, or else Compose")
+	case s.Compose != nil && (s.Args != nil || s.Env != nil || s.Files != nil || s.Init != nil):
+		return errors.New("System.Args, Env, Files and Init do not apply to Compose; put them in the Compose file")
 	case s.Main != nil && (s.Args != nil || s.Env != nil):
 		return errors.New("System.Args and Env do not apply to Main; use the Node that it is given")
 	case s.Containers != nil && (s.Args != nil || s.Env != nil):
@@ -52,7 +71,8 @@ func (s System) services() cluster.Services {
 
 // name returns the Name, or else the last element of the package, command or image, without a version.
 func (s System) name() string {
-	source, _, _ := strings.Cut(cmp.Or(s.Package, s.Image, s.Command), "@")
+	front := s.as(xslices.Find(s.roles(), s.serves))
+	source, _, _ := strings.Cut(cmp.Or(front.Package, front.Image, front.Command), "@")
 	name, _, _ := strings.Cut(path.Base(source), ":")
 	if major, isVersion := strings.CutPrefix(name, "v"); isVersion && major != "" && strings.Trim(major, "0123456789") == "" {
 		name = path.Base(path.Dir(source))
@@ -62,31 +82,65 @@ func (s System) name() string {
 
 // world returns the system's world, and the reason if that should have been the simulation.
 func (s System) world() (cluster.World, string, error) {
-	switch {
-	case s.Containers != nil && s.World != nil:
-		return choice.Simulation(s.Containers(nodeAt), sim.World()), "", nil
-	case s.Containers != nil:
-		return s.Containers(nodeAt), "", nil
+	images := s.Compose != nil || slices.ContainsFunc(s.roles(), func(r Role) bool { return s.as(r).Image != "" })
+	switch described := s.describedWorld(); {
+	case described != nil && s.World != nil:
+		return choice.Simulation(described, sim.World()), "", nil
+	case described != nil:
+		return described, "", nil
 	case s.World != nil:
 		return s.World, "", nil
-	case s.Image != "" && systemtest.Containers == nil:
+	case images && systemtest.Containers == nil:
 		return nil, "", errors.New(`a System with an Image needs: import _ "github.com/rashomon-io/rashomon/rashomontest/containers"`)
-	case s.Image != "":
+	case images:
 		return systemtest.Containers(), "", nil
 	}
-	target := choice.Target{Package: s.Package != "", Main: s.Main != nil, Simulate: s.Command == ""}
-	if target.Simulate {
-		target.Obstacle = gobuild.SimulationObstacle(cluster.Program{Package: s.Package})
-	}
-	world, reason, err := choice.Host.Choose(target, "")
+	world, reason, err := choice.Host.Choose(s.localNodes(), "")
 	if world == choice.Sim {
 		return sim.World(), "", nil
 	}
 	return process.World(), reason, err
 }
 
+// describedWorld returns the world of the nodes that testcontainers describes, or nil if there are none.
+func (s System) describedWorld() (world cluster.World) {
+	byRole := map[string]cluster.World{}
+	for _, r := range s.roles() {
+		if containers := s.as(r).Containers; containers != nil {
+			world = containers(nodeAt)
+			byRole[r.Name] = world
+		}
+	}
+	if combiner, ok := world.(interface {
+		ByRole(map[string]cluster.World) cluster.World
+	}); ok && len(s.Roles) > 0 {
+		return combiner.ByRole(byRole)
+	}
+	return world
+}
+
+// localNodes returns what decides the world of a system without containers.
+func (s System) localNodes() (target choice.Target) {
+	var executables []Role
+	for _, r := range s.roles() {
+		own := s.as(r)
+		if own.Command != "" {
+			executables = append(executables, r)
+			continue
+		}
+		target.Package, target.Main, target.Simulate = target.Package || own.Package != "", target.Main || own.Main != nil, true
+		target.Obstacle = cmp.Or(target.Obstacle, gobuild.SimulationObstacle(cluster.Program{Package: own.Package}))
+	}
+	if target.Simulate && len(executables) > 0 {
+		tested := xslices.Find(executables, func(r Role) bool { return !r.Dependency })
+		target.Obstacle = cmp.Or(target.Obstacle, choice.Host.MixObstacle(tested.Name))
+	}
+	return target
+}
+
 func (s System) program(place cluster.Place) cluster.Program {
 	node := nodeAt(place)
+	s = s.as(s.role(node.Role))
 	program := cluster.Program{Package: s.Package, Path: s.Command, Container: cluster.Container{Image: s.Image, Only: s.Image != ""}}
 	program.SimulatedMemory, program.SimulatedDisk = s.SimulatedMemory, s.SimulatedDisk
 	if s.Main != nil {

@@ -9,14 +9,16 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 )
 
-// ready returns nil if every node answers a request or, if only the leader serves, if all listen and one answers.
+// ready returns nil if every serving node answers a request or, if only the leader serves, if all listen and one answers.
 // The model may be nil.
 func (s System) ready(ctx context.Context, c cluster.Cluster, model *typedmodel.Workload) error {
 	var refusals []error
-	for _, node := range c.Nodes() {
+	serving := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return s.serves(s.roleOf(c, node)) })
+	for _, node := range serving {
 		connection, err := c.Dial(ctx, c.Address(node))
 		if err != nil {
 			return fmt.Errorf("%s: %w", node, err)
@@ -32,7 +34,7 @@ func (s System) ready(ctx context.Context, c cluster.Cluster, model *typedmodel.
 			refusals = append(refusals, fmt.Errorf("%s: %w", node, err))
 		}
 	}
-	switch answering := len(c.Nodes()) - len(refusals); {
+	switch answering := len(serving) - len(refusals); {
 	case len(refusals) == 0, s.LeaderOnly && answering > 0:
 		return nil
 	case answering == 1 && ctx.Err() == nil:

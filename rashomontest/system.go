@@ -16,14 +16,15 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// A System is a replicated server and its client. It needs Dial, and one of Package, Command, Image, Containers and
-// Main.
+// A System is a replicated server and its client. It needs Dial, and one of Package, Command, Image, Containers,
+// Compose and Main, unless each of its Roles has a program.
 type System struct {
 	// Name identifies the system in messages, reports and comparisons. The default is the last element of its
 	// Package, Image or Command.
@@ -41,9 +42,14 @@ type System struct {
 	Image string
 	// Containers describes the nodes in the terms of testcontainers-go. See package rashomontest/containers.
 	Containers Containers
+	// Compose takes the nodes from the services of a Compose file. See package rashomontest/compose.
+	Compose Compose
 	// Main serves one node until it is killed. It suits a library, and runs in the simulation. There all nodes share
 	// one process, so they must not keep state in global variables.
 	Main func(Node) error
+
+	// Roles are the kinds of nodes, if they are not all alike.
+	Roles []Role
 
 	// Args returns a node's arguments, and Env its further environment, as KEY=value. Files returns files to write
 	// into its Data directory before each start, by name. Args and Env do not apply to Main.
@@ -130,7 +136,7 @@ type Init = cluster.Init
 // Timeouts limit the waits for a system to start, fail over and recover. A zero field means the default.
 type Timeouts = harness.Timeouts
 
-// Target converts the system for packages harness and hunt, which have further settings, such as roles, probes and
+// Target converts the system for packages harness and hunt, which have further settings, such as probes and
 // membership changes. A target has no Model or Engine, so a system with those needs [System.Trial].
 func (s System) Target() (harness.Target, error) {
 	if s.Model != nil || s.Engine != "" {
@@ -162,16 +168,29 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 		Name: s.name(), Ports: s.Ports, Services: s.services(), Program: s.program, Open: s.open,
 		Ready:      func(ctx context.Context, c cluster.Cluster) error { return s.ready(ctx, c, model) },
 		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, TombstoneLifetime: s.TombstoneLifetime, StartRestarts: s.StartRestarts,
-		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
+		Roles:    xslices.Map(s.Roles, Role.converted),
+		Defaults: harness.Defaults{Nodes: cmp.Or(s.Nodes, s.impliedNodes()), Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
 	}
-	if s.Leader != nil {
+	if slices.ContainsFunc(s.roles(), func(r Role) bool { return s.as(r).Leader != nil }) {
 		target.Leaderships = s.leaderships
+	}
+	for _, source := range s.IgnoreLogs {
+		pattern, err := regexp.Compile(source)
+		if err != nil {
+			return harness.Target{}, fmt.Errorf("rashomontest: invalid System.IgnoreLogs: %w", err)
+		}
+		target.IgnoreLogs = append(target.IgnoreLogs, pattern)
+	}
+	err := cmp.Or(s.validateRoles(), s.validate())
+	if err == nil && s.Compose != nil {
+		err = s.useCompose(&target)
 	}
 	if s.Setup != nil {
 		var started atomic.Pointer[Node] // all nodes have the same Ports for their peers
+		program := target.Program
 		target.Program = func(place cluster.Place) cluster.Program {
 			started.Store(new(nodeAt(place)))
-			return s.program(place)
+			return program(place)
 		}
 		target.Bootstrap = func(ctx context.Context, c cluster.Cluster, _ io.Writer) error {
 			nodes := slices.Clone(started.Load().Peers)
@@ -181,14 +200,6 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 			return s.Setup(ctx, nodes)
 		}
 	}
-	for _, source := range s.IgnoreLogs {
-		pattern, err := regexp.Compile(source)
-		if err != nil {
-			return harness.Target{}, fmt.Errorf("rashomontest: invalid System.IgnoreLogs: %w", err)
-		}
-		target.IgnoreLogs = append(target.IgnoreLogs, pattern)
-	}
-	err := cmp.Or(s.validateProgram(), s.validate())
 	if err == nil {
 		target.World, target.WorldReason, err = s.world()
 	}

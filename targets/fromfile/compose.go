@@ -11,7 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/targets/fromfile/internal/compose"
+	"github.com/rashomon-io/rashomon/internal/feature/compose"
+	"github.com/rashomon-io/rashomon/targets/images"
 )
 
 const schemaURL = "https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json"
@@ -41,6 +42,7 @@ func (f *file) readCompose() (err error) {
 	config := compose.Config{
 		Dir: filepath.Dir(f.path), File: f.Compose, Nodes: f.Nodes, Ports: slices.Clone(f.Ports), Serves: f.servesAt, ClientsFollow: f.runsClientCode(),
 		Choices: compose.Choices{Options: f.chosen, Settings: f.example().Settings}, Expand: expandChoices, CheckText: f.refuseDotless,
+		Equivalent: images.Equivalent,
 	}
 	for i, entry := range f.Ports {
 		f.Ports[i], _, _ = strings.Cut(entry, ":")
@@ -63,13 +65,11 @@ func (f *file) servesAt(index int) bool {
 		rest -= r.Count
 	}
 	for _, r := range f.Roles {
-		if index -= cmp.Or(r.Count, rest); index < 0 && r.Serves {
-			return true
-		} else if index < 0 {
-			break
+		if index -= cmp.Or(r.Count, rest); index < 0 {
+			return f.serves(r)
 		}
 	}
-	return !slices.ContainsFunc(f.Roles, func(r role) bool { return r.Serves })
+	return len(f.Roles) == 0
 }
 
 // runsClientCode reports whether clients are programs, which connect wherever a node sends them.

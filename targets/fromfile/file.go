@@ -36,6 +36,8 @@ type file struct {
 
 	clientPackage goPackage         // of the client program, if it has one
 	memory, disk  int64             // SimulatedMemory and SimulatedDisk, in bytes
+	byRole        map[string]*file  // the file as it is for the nodes of a role that has keys of its own
+	roleName      string            // of such a file
 	lacksProgram  bool              // this machine lacks the program, so it runs in its image
 	steps         []*step           // all of them, sorted by key
 	notes         []string          // on keys that have no effect
@@ -95,14 +97,6 @@ func Fields() iter.Seq2[string, string] {
 			}
 		}
 	}
-}
-
-// A role is what some nodes are and others are not.
-type role struct {
-	Name   string `json:"name" jsonschema:"name of the role, such as router"`
-	Count  int    `json:"count,omitempty" jsonschema:"number of nodes with this role (default: all remaining nodes)"`
-	Serves bool   `json:"serves,omitempty" jsonschema:"whether clients connect to these nodes; if no role sets it, clients connect to all nodes"`
-	Ready  *step  `json:"ready,omitempty" jsonschema:"step that each of these nodes must pass before the nodes of the next role start"`
 }
 
 type logs struct {
@@ -213,7 +207,7 @@ func (f *file) validate() error {
 	switch {
 	case f.Name == "":
 		return errors.New(`missing key "name"; add a name for the system, such as "name: mystore"`)
-	case !f.runsOnHost() && f.Image.isEmpty() && f.Compose == "":
+	case !f.namesProgram() && (len(f.Roles) == 0 || slices.ContainsFunc(f.Roles, func(r role) bool { return !r.namesProgram() })):
 		return errors.New(`missing key "program", "image" or "compose"; add one to say how to start a node, or "go" for a Go package`)
 	case len(f.Client.program)+len(f.Client.steps) == 0 && f.Database == nil:
 		return errors.New(`missing key "client"; add a step for each operation, or the command of a client program, such as [python3, client.py]`)
@@ -236,7 +230,7 @@ func (f *file) validate() error {
 	case valueOf(f.StartRestarts) < 0 || valueOf(f.StartRestarts) > harness.MaxStartRestarts:
 		return fmt.Errorf("start-restarts: %d is out of range (want 0 to %d)", *f.StartRestarts, harness.MaxStartRestarts)
 	}
-	if err := cmp.Or(f.validateGo(), f.validateLimits(), f.validateInit()); err != nil {
+	if err := cmp.Or(f.splitRoles(), f.validateLimits(), f.eachRole((*file).validateGo), f.eachRole((*file).validateInit), f.validateClientPackage()); err != nil {
 		return err
 	}
 	if err := f.Claims.Validate(); err != nil {
@@ -259,14 +253,13 @@ func (f *file) validate() error {
 	if _, err := f.clientCommand(f.chosen, f.example().Settings); err != nil {
 		return err
 	}
-	if _, err := f.dataDirs(f.example(), f.defaults()); err != nil {
+	return f.eachRole(func(own *file) error {
+		_, err := own.dataDirs(own.example(), f.defaults())
+		if err == nil && f.Compose == "" {
+			_, err = own.program(own.example(), f.defaults())
+		}
 		return err
-	}
-	if f.Compose != "" {
-		return nil
-	}
-	_, err := f.program(f.example(), f.defaults())
-	return err
+	})
 }
 
 // exampleQuestion returns a question with made-up addresses and values.
@@ -285,7 +278,7 @@ func (f *file) validateSteps() error {
 	example := f.exampleQuestion()
 	steps := map[string]*step{"leader": f.Leader.step, "ready": f.Ready.step}
 	for _, r := range f.Roles {
-		steps["roles: "+r.Name+": ready"] = r.Ready
+		steps["roles: "+r.Name+": ready"], steps["roles: "+r.Name+": leader"] = r.Ready, r.Leader
 	}
 	if f.Database != nil {
 		if err := f.Database.validate(example); err != nil {
@@ -324,6 +317,12 @@ func (f *file) validateSteps() error {
 func (f *file) example() cluster.Place {
 	p := nodeprograms.Placeholder(harness.Target{Ports: f.Ports}, cluster.Names(cluster.MaxNodes), "")
 	p.Node, p.Data = "n1", os.TempDir()
+	if len(f.Roles) > 0 {
+		p.Roles = map[cluster.Node]string{p.Node: cmp.Or(f.roleName, f.Roles[0].Name)}
+		for i, node := range cluster.Names(cluster.MaxNodes)[1:] {
+			p.Roles[node] = f.Roles[i%len(f.Roles)].Name
+		}
+	}
 	p, _ = f.withSettings(p) // validate reports the error.
 	return cluster.Services{HostNames: f.HostNames}.Apply(p)
 }

@@ -92,7 +92,7 @@ func (c *clients) unmarshalGo(node ast.Node) error {
 // runsOnHost reports whether the file says how to run a node without a container.
 func (f *file) runsOnHost() bool { return len(f.Program) > 0 || !f.Go.isEmpty() }
 
-// validateGo checks the keys that describe Go packages, and sets f.clientPackage.
+// validateGo checks the keys that describe the nodes' Go package.
 func (f *file) validateGo() error {
 	switch {
 	case f.Go.isEmpty() && len(f.Args) > 0 && (len(f.Program) > 0 || f.Compose != ""):
@@ -103,6 +103,13 @@ func (f *file) validateGo() error {
 		return errors.New("go: cannot be combined with program, image or compose; keep only one way to start a node")
 	case !f.Go.isEmpty() && f.Go.source == "":
 		return errors.New("go: " + wantPackage)
+	}
+	return nil
+}
+
+// validateClientPackage sets f.clientPackage.
+func (f *file) validateClientPackage() error {
+	switch {
 	case f.Client.source == nil:
 		return nil
 	case f.Client.source.Go == "":
@@ -120,7 +127,7 @@ func (f *file) goNode(at place) (program cluster.Program, err error) {
 	if err != nil {
 		return program, err
 	}
-	if pkg == "" && at.World != "" { // The example place has no world and no role.
+	if pkg == "" && at.World != "" { // The example place has no world.
 		return program, f.Go.wrong(errors.New("go: the template expands to nothing for " + at.Node + "; " + wantPackage))
 	}
 	flags, err := fillArguments(f.BuildFlags, at)

@@ -104,7 +104,7 @@ func TestGoKeyErrors(t *testing.T) {
 		{"go: .\nready: {run: [a], args: [b]}", "", "apply only to a go step"},
 		{"go: .\nready: {run: [a], go: .}", "", "exactly one of"},
 		{"go: .\nready: {go: ., args: ['{{.Nod}}']}", "", "Nod"},
-		{"go: .", "docker", "cannot run in a container"},
+		{"go: .", "kubernetes", "cannot run in a pod"},
 		{"go: .\nargs: ['{{.IP}}']", "process", "uses .IP"},
 	} {
 		if err := Fits(writeGoFile(t, test.file), test.world); err == nil || !strings.Contains(err.Error(), test.want) {

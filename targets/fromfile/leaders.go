@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
@@ -58,8 +59,13 @@ func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.
 	}
 	var claims []harness.Leadership
 	var last error
-	for _, r := range node.AskAll(c.Nodes(), func(node cluster.Node) response {
-		claims, err := s.askLeadership(ctx, a, node)
+	asked := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return s.asksLeadership(s.roleOf(c, node)) })
+	for _, r := range node.AskAll(asked, func(node cluster.Node) response {
+		own := s.roleOf(c, node)
+		claims, err := s.askLeadership(ctx, a, node, own.Leader)
+		for i := 0; i < len(claims) && own.Leader != nil; i++ {
+			claims[i].Shard = strings.TrimSuffix(own.Name+"/"+claims[i].Shard, "/") // Each role has leaders of its own.
+		}
 		return response{node, claims, err}
 	}) {
 		switch {
@@ -78,14 +84,18 @@ func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.
 	return claims, nil
 }
 
+func (f *file) asksLeadership(r role) bool {
+	return r.Leader != nil || f.Leader != (inquiry{}) && !r.Dependency
+}
+
 // askLeadership reads a node's answer: ok, ok TERM, or ok followed by SHARD=TERM for each shard that it leads.
-func (s *system) askLeadership(ctx context.Context, a *asker, node cluster.Node) ([]harness.Leadership, error) {
+func (s *system) askLeadership(ctx context.Context, a *asker, node cluster.Node, ofRole *step) ([]harness.Leadership, error) {
 	var words []string
 	var err error
-	if s.Leader.word == byClient {
+	if s.Leader.word == byClient && ofRole == nil {
 		words, err = a.session.leaders.ask(ctx, s.seat(a.cluster, node))
 	} else {
-		words, err = a.ask(ctx, s.Leader.step, s.question(a.cluster, node))
+		words, err = a.ask(ctx, cmp.Or(ofRole, s.Leader.step), s.question(a.cluster, node))
 	}
 	if err != nil || len(words) == 0 {
 		return []harness.Leadership{{Node: node}}, err

@@ -13,9 +13,10 @@ import (
 
 // members say how nodes join and leave.
 type members struct {
-	Join  step `json:"join" jsonschema:"step that adds {{.Member.Node}} to the cluster; sent to an existing member before the new node starts"`
-	Leave step `json:"leave" jsonschema:"step that removes {{.Member.Node}} from the cluster; sent to another member before the node is killed"`
-	List  step `json:"list" jsonschema:"step that lists the members: answer ok followed by their names or addresses; append =ID to each to set {{.Member.ID}} for leave"`
+	Role  string `json:"role,omitempty" jsonschema:"the role whose nodes join and leave; required if the file has roles"`
+	Join  step   `json:"join" jsonschema:"step that adds {{.Member.Node}} to the cluster; sent to an existing member before the new node starts"`
+	Leave step   `json:"leave" jsonschema:"step that removes {{.Member.Node}} from the cluster; sent to another member before the node is killed"`
+	List  step   `json:"list" jsonschema:"step that lists the members: answer ok followed by their names or addresses; append =ID to each to set {{.Member.ID}} for leave"`
 }
 
 // join is harness.Target.Join. The node itself must say that it is a member: many a system lets

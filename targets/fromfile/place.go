@@ -69,9 +69,9 @@ func (p place) Others(addresses map[cluster.Node]string) map[cluster.Node]string
 func (f *file) fits(world string) error {
 	switch {
 	case world == sim.World().Name():
-	case cluster.Contained(world) && !f.Go.isEmpty():
-		return errors.New("go: a Go package cannot run in a container; use --world sim, process or netns, or replace go with image")
-	case cluster.Contained(world) && f.Image.isEmpty() && f.project == nil:
+	case cluster.Contained(world) && world != choice.Docker && !f.Go.isEmpty():
+		return errors.New("go: a Go package cannot run in a pod; use --world sim, process, netns or docker, or replace go with image")
+	case cluster.Contained(world) && f.Go.isEmpty() && f.Image.isEmpty() && f.project == nil:
 		return errors.New("missing key \"image\", which is required to run nodes in containers; add it, or use --world process")
 	case world != choice.Docker && f.project != nil:
 		return errors.New("a target that uses a Compose file requires --world docker or sim")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
@@ -35,10 +36,19 @@ func (f *file) commandObstacle() string {
 	return ""
 }
 
+// mixObstacle returns why executables beside Go packages keep the simulation from being the default, or "".
+func (f *file) mixObstacle() string {
+	executables := xslices.Filter(f.Roles, func(r role) bool { return f.ofRole(r.Name).Go.isEmpty() })
+	if len(executables) == 0 {
+		return ""
+	}
+	return choice.Host.MixObstacle(xslices.Find(executables, func(r role) bool { return !r.Dependency }).Name)
+}
+
 // toolchainObstacle returns why no installed Go toolchain can build the nodes' package for the simulation, or "".
 func (f *file) toolchainObstacle() string {
 	program, err := f.exampleProgram()
-	if err != nil { // A trial reports that.
+	if err != nil || program.Package == "" { // A trial reports the error.
 		return ""
 	}
 	return gobuild.SimulationObstacle(program)
@@ -46,7 +56,7 @@ func (f *file) toolchainObstacle() string {
 
 // realWorld returns the name of the simplest world that runs the file's nodes as real processes.
 func (f *file) realWorld() string {
-	if f.needsAddresses() != "" {
+	if f.firstOfRoles((*file).needsAddresses) != "" {
 		return choice.Netns
 	}
 	return process.World().Name()

@@ -51,13 +51,15 @@ func Target(word string) (harness.Target, error) {
 		Program: s.runs(chosen), Settings: f.settings(), Defaults: f.Trial.defaults(filepath.Dir(f.path)),
 	}
 	target.World, target.WorldReason = f.world()
-	f.lacksProgram = f.onlyInImage() != ""
+	for _, own := range f.ofRoles() {
+		own.lacksProgram = own.onlyInImage() != ""
+	}
 	target.Install = f.install()
 	target.Services.Port = valueOf(f.Port)
 	if f.StartRestarts != nil {
 		target.StartRestarts = cmp.Or(*f.StartRestarts, -1)
 	}
-	if f.Trial.World == choice.Sim && f.Port == nil && f.needsAddresses() != "" && !f.simulatesImage() {
+	if f.Trial.World == choice.Sim && f.Port == nil && f.firstOfRoles((*file).needsAddresses) != "" && !slices.ContainsFunc(f.ofRoles(), (*file).simulatesImage) {
 		target.Services.Port = choice.UsualPort // with which simulated programs have addresses of their own
 	}
 	target.NoFailover, target.LeaderOnly = f.Failover != nil && !*f.Failover, f.LeaderOnly
@@ -69,18 +71,7 @@ func Target(word string) (harness.Target, error) {
 	}
 	compiled := func(p pattern) *regexp.Regexp { return p.Regexp }
 	target.LogPatterns, target.IgnoreLogs = xslices.Map(f.Logs.Patterns, compiled), xslices.Map(f.Logs.Ignore, compiled)
-	for _, r := range f.Roles {
-		role := harness.Role{Name: r.Name, Serves: r.Serves}
-		if r.Count > 0 {
-			role.Count = func(int) int { return r.Count }
-		}
-		if r.Ready != nil {
-			role.Ready = func(ctx context.Context, c cluster.Cluster) error {
-				return s.allAnswer(ctx, c, r.Ready, slices.DeleteFunc(c.Nodes(), func(node cluster.Node) bool { return c.Role(node) != r.Name }))
-			}
-		}
-		target.Roles = append(target.Roles, role)
-	}
+	target.Roles, target.Defaults.Nodes = s.roles(), cmp.Or(target.Defaults.Nodes, f.impliedNodes())
 	if to := chosen[upgrade]; to != "" {
 		other := maps.Clone(chosen)
 		other[version] = to
@@ -91,11 +82,12 @@ func Target(word string) (harness.Target, error) {
 	}
 	target.Services.HostNames = f.HostNames
 	target.Notes = append(target.Notes, f.notes...)
-	if f.Leader != (inquiry{}) {
+	if f.Leader != (inquiry{}) || slices.ContainsFunc(f.Roles, func(r role) bool { return r.Leader != nil }) {
 		target.Leader, target.Leaders, target.Leaderships = s.leader, s.leaders, s.leaderships
 	}
 	if f.Members != nil {
 		target.Join, target.Leave, target.Members = s.join, s.leave, s.members
+		target.MembersRole = f.Members.Role
 	}
 	if f.Client.program == nil {
 		if steps := f.Client.steps; steps[history.CompareAndSet] == nil && (steps.haveRegisters() || f.Database == nil) {
@@ -120,7 +112,7 @@ func Target(word string) (harness.Target, error) {
 func Fits(path, world string) error {
 	f, err := read(path)
 	if err == nil {
-		if err = f.fits(world); err != nil {
+		if err = f.eachRole(func(own *file) error { return own.fits(world) }); err != nil {
 			err = inFile(path, err)
 		}
 	}
@@ -134,11 +126,12 @@ func (s *system) runs(options map[string]string) func(cluster.Place) cluster.Pro
 		s.places.Store(p.Node, p)
 		var program cluster.Program
 		p, err := s.withSettings(p)
+		own := s.ofRole(p.Roles[p.Node])
 		if err == nil {
-			program, err = s.program(p, options)
+			program, err = own.program(p, options)
 		}
 		if err == nil {
-			program.DataDirs, err = s.dataDirs(p, options)
+			program.DataDirs, err = own.dataDirs(p, options)
 		}
 		program.SimulatedMemory, program.SimulatedDisk = s.memory, s.disk
 		if err != nil {
@@ -199,14 +192,6 @@ func (f *file) choose(said string) (values map[string]string, canonical string, 
 		values[name] = string(*value)
 	}
 	return values, list.String(), nil
-}
-
-// serving are the nodes that clients ask.
-func (f *file) serving(c cluster.Cluster) []cluster.Node {
-	return slices.DeleteFunc(c.Nodes(), func(node cluster.Node) bool {
-		return slices.ContainsFunc(f.Roles, func(r role) bool { return r.Serves }) &&
-			!slices.ContainsFunc(f.Roles, func(r role) bool { return r.Serves && r.Name == c.Role(node) })
-	})
 }
 
 // seat is what a client of the node is told first.

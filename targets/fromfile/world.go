@@ -1,6 +1,7 @@
 package fromfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -59,14 +60,18 @@ func (f *file) world() (cluster.World, string) {
 			return world, "the target file names it"
 		}
 	}
-	if missing := f.onlyInImage(); missing != "" {
+	if missing := f.firstOfRoles((*file).onlyInImage); missing != "" {
 		return dockerWorld(), "the target file has an image, and " + missing + " is not on this machine"
 	}
-	t := choice.Target{Package: !f.Go.isEmpty(), Simulate: !f.Go.isEmpty(), Obstacle: f.commandObstacle()}
-	if t.Package && t.Obstacle == "" {
-		t.Obstacle = f.toolchainObstacle()
+	if f.Compose == "" && slices.ContainsFunc(f.ofRoles(), func(own *file) bool { return !own.runsOnHost() }) && len(f.byRole) > 0 {
+		return nil, "" // The default is docker.
 	}
-	if need := f.needsAddresses(); need != "" && f.runsOnHost() && f.Compose == "" {
+	packages := slices.ContainsFunc(f.ofRoles(), func(own *file) bool { return !own.Go.isEmpty() })
+	t := choice.Target{Package: packages, Simulate: packages, Obstacle: f.commandObstacle()}
+	if t.Package && t.Obstacle == "" {
+		t.Obstacle = cmp.Or(f.mixObstacle(), f.firstOfRoles((*file).toolchainObstacle))
+	}
+	if need := f.firstOfRoles((*file).needsAddresses); need != "" && f.ofRoles()[0].runsOnHost() && f.Compose == "" {
 		t.Addresses = "the target file " + need
 	}
 	switch world, reason, _ := choice.Host.Choose(t, ""); world { // a default is never an error
@@ -96,16 +101,18 @@ func (f *file) onlyInImage() string {
 	return ""
 }
 
-// exampleProgram returns the program of a node of the first role, without a cluster.
-func (f *file) exampleProgram() (cluster.Program, error) {
-	at := f.example()
-	if len(f.Roles) > 0 {
-		at.Roles = map[cluster.Node]string{at.Node: f.Roles[0].Name}
-	}
-	return f.program(at, f.chosen)
-}
+// exampleProgram returns the program of a node, without a cluster.
+func (f *file) exampleProgram() (cluster.Program, error) { return f.program(f.example(), f.chosen) }
 
 func (f *file) validateWorld() error {
+	if world, _ := f.world(); f.Trial.World != "" && (world == nil || world.Name() != f.Trial.World) {
+		return fmt.Errorf("trial: world: invalid value %q (want sim, process, netns or docker)", f.Trial.World)
+	}
+	return f.eachRole((*file).validatePlace)
+}
+
+// validatePlace checks the port, and that the nodes can run in the world that the file names.
+func (f *file) validatePlace() error {
 	if last := math.MaxUint16 - len(f.Ports); f.Port != nil && (*f.Port < 1 || *f.Port > last) {
 		return fmt.Errorf("port: %d is out of range (want 1 to %d)", *f.Port, last)
 	}
@@ -114,9 +121,6 @@ func (f *file) validateWorld() error {
 	}
 	if f.Trial.World == "" {
 		return nil
-	}
-	if world, _ := f.world(); world == nil || world.Name() != f.Trial.World {
-		return fmt.Errorf("trial: world: invalid value %q (want sim, process, netns or docker)", f.Trial.World)
 	}
 	if f.Trial.World != choice.Docker && f.Trial.World != choice.Sim && !f.runsOnHost() {
 		return errors.New("trial: world: a target without program runs only in docker or sim")

@@ -112,6 +112,7 @@ func List() []Definition {
 			Image:    "postgres:15",
 			Packages: []string{"postgresql-15", "util-linux"},
 			instructions: []string{
+				postgresEntrypoint(), `CMD ["postgres"]`, "ENV PGDATA=/var/lib/postgresql/data",
 				"ENV PATH=/usr/lib/postgresql/15/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 				"EXPOSE 5432",
 			},

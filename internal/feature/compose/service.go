@@ -14,7 +14,6 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/targets/images"
 )
 
 // maxHostName is the limit of a name in DNS.
@@ -50,7 +49,7 @@ func programOf(service types.ServiceConfig, of *types.Project) (program cluster.
 	}
 	setCommand(&program, service)
 	files := map[string][]byte{}
-	program.Container = cluster.Container{Files: files, Image: service.Image, Equivalent: images.Equivalent(service.Image), Only: true, Settings: settingsOf(service)}
+	program.Container = cluster.Container{Files: files, Image: service.Image, Only: true, Settings: settingsOf(service)}
 	for _, file := range givenTo(service, of) {
 		switch {
 		case bool(file.from.External):
