@@ -39,6 +39,7 @@ var setups = map[string]setup{
 	"files/gostore.yaml":       {world: "process"},
 	"files/mariadb.yaml":       {flags: "--nodes 1 --workload counter --nemesis kill"},
 	"files/nacos.yaml":         {needs: "files/nacos-server.jar"},
+	"files/patroni.yaml":       {flags: "--nodes 6 --nemesis kill:n6"},
 	"files/redis-cluster.yaml": {flags: "--nodes 6 --concurrency 6"},
 	"files/serf.yaml":          {flags: "--rate 10 --nemesis pause:n3"}, // a restarted agent does not join again
 	"sim/programs/etcd.yaml":   {world: "process"},

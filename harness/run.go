@@ -180,7 +180,7 @@ func (r *run) build(ctx context.Context, env *runenv.Env) error {
 	programs.members, r.watch.members, r.programs = r.members, r.members, programs
 	all, err := r.World.Build(ctx, cluster.Spec{
 		Nodes: cluster.Names(r.Nodes + len(r.members.Spares())), Roles: r.layout.Roles, Ports: r.Target.Ports, Services: r.services(),
-		Program: programs.program, Faults: r.needs(), Logs: filepath.Join(r.files, history.LogsDir),
+		Dependencies: r.layout.Dependencies, Program: programs.program, Faults: r.needs(), Logs: filepath.Join(r.files, history.LogsDir),
 		Exited: r.watch.exited, Lost: r.watch.lost, Stormed: r.watch.stormed, Progress: progress, SyncTime: cmp.Or(r.SyncTime, DefaultSyncTime),
 	})
 	if err != nil {

@@ -40,6 +40,6 @@ func stopNodes(ctx context.Context, hit Hit) (note string, err error) {
 		case status == "":
 			return "did not exit and was killed", false, nil
 		}
-		return "exited (" + status + ")", true, nil
+		return "ended with " + status, true, nil
 	})
 }

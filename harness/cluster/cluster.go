@@ -375,6 +375,8 @@ type Spec struct {
 	Nodes []Node
 	// Roles are words for what each node is, such as "router"; nil if all are alike.
 	Roles map[Node]string
+	// Dependencies are the roles that are not under test.
+	Dependencies []string
 	// Ports names the ports that each node needs besides its main one; at most
 	// MaxPorts.
 	Ports []string

@@ -76,7 +76,11 @@ func (f *file) world() (cluster.World, string) {
 	}
 	switch world, reason, _ := choice.Host.Choose(t, ""); world { // a default is never an error
 	case choice.Sim:
-		return sim.World(), "the nodes are Go packages (--world " + f.realWorld() + " runs them as real processes)"
+		nodes := "the nodes"
+		if slices.ContainsFunc(f.Roles, func(r role) bool { return r.Dependency }) {
+			nodes += " under test"
+		}
+		return sim.World(), nodes + " are Go packages (--world " + f.realWorld() + " runs them as real processes)"
 	case choice.Netns:
 		return netnsWorld(), reason
 	default:

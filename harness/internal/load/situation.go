@@ -90,7 +90,10 @@ func (s *Situation) describe() (phase history.Phase, faults string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, fault := range s.faults {
-		words := append([]string{" ", "⚡", fault.Family, fault.Shape}, fault.Nodes...)
+		if strings.HasPrefix(fault.Shape, "role=") {
+			fault.Shape = ""
+		}
+		words := append([]string{" ", "⚡", fault.Family, fault.Shape, fault.Role}, fault.Nodes...)
 		faults += strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == "" }), " ")
 	}
 	return s.phase, faults

@@ -41,8 +41,8 @@ func persistenceAdvice(run *history.Run, v anomaly.Violation) string {
 	}
 	for _, f := range incident.Until(run.Events, last) {
 		restarted := effects.Of(f.Of()).Restarts && slices.ContainsFunc(f.Nodes, t.IsDependency)
-		if restarted && first < f.End {
-			return fmt.Sprintf("this spans the restart of the dependency %s at %s; check that it persists its data, in the node's data directory or a volume",
+		if restarted && first < f.End && f.End < last {
+			return fmt.Sprintf("the dependency %s restarted at %s, between these operations; if it stores this data, check that it persists it in the node's data directory or a volume",
 				cmp.Or(f.Role, f.Nodes[0]), incident.Seconds(f.Begin))
 		}
 	}

@@ -40,7 +40,12 @@ type Config struct {
 	Trace inspect.Disk
 	// Reads, which may be nil, is called after Isolate or MountImage when a file from outside is opened or copied.
 	Reads func(Original)
+	// Unprivileged makes nobody the user of the files and processes, if that would otherwise be root.
+	Unprivileged bool
 }
+
+// nobody is the ID of that user and of its group.
+const nobody = 65534
 
 // A Disk holds the files of one node across restarts.
 type Disk struct {
@@ -84,6 +89,9 @@ func NewDisk(config Config) (*Disk, error) {
 		return nil, &os.PathError{Op: "open", Path: config.Backing, Err: err}
 	}
 	d := &Disk{config: config, backing: backing, uid: uint32(os.Getuid()), gid: uint32(os.Getgid()), programs: datadir.New(config.Data)}
+	if config.Unprivileged && d.uid == 0 {
+		d.uid, d.gid = nobody, nobody
+	}
 	d.mountRoot()
 	d.data, d.temp = d.mount(config.Data, dataZone), d.mount(config.Temp, tempZone)
 	d.saved = d.newInode(dataZone, unix.S_IFDIR)
