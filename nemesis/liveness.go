@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 const (
@@ -28,6 +29,7 @@ type livenessCheck struct {
 	keepFrom  time.Duration  // faults that may stay and would be healed at this time or later are not
 	preferred []cluster.Node // the quorum of the run that is replayed
 	lastFault int            // the highest fault number in use
+	last      *fault         // the last planned one that may stay and waits for no moment, or nil
 	damaged   []cluster.Node // whose files a fault has damaged permanently
 }
 
@@ -49,8 +51,8 @@ func planLiveness(stage harness.Stage, faults []fault) *livenessCheck {
 		case !f.mayStay():
 		case f.moment != noMoment: // it is unknown which of these will be the last
 			check.keepFrom = max(check.keepFrom, stage.Duration*3/4)
-		default:
-			check.keepFrom = max(check.keepFrom, f.begin+1)
+		case f.begin >= check.keepFrom:
+			check.keepFrom, check.last = f.begin+1, &f
 		}
 	}
 	return check
@@ -87,12 +89,30 @@ func (p *player) checkLiveness(ctx context.Context, c *livenessCheck) {
 	if c == nil || p.panicked != "" {
 		return
 	}
+	p.repeatSkipped(ctx, c)
 	quorum, err := p.healQuorum(ctx, c)
 	if err != nil {
 		skipLiveness(p.stage, err)
 		return
 	}
 	p.stage.Liveness.Await(quorum)
+}
+
+// repeatSkipped injects the last fault at the leader if it has found none in time. The check would otherwise begin with
+// nothing left to survive.
+func (p *player) repeatSkipped(ctx context.Context, c *livenessCheck) {
+	const patience = 10 * time.Second
+	if c.last == nil || !c.last.shape.Leader || p.stage.Leader == nil || slices.ContainsFunc(p.others(0), fault.mayStay) {
+		return
+	}
+	if !inspect.Of(ctx).KeepsFault(c.last.number) || p.stage.Liveness.Possible() != nil {
+		return
+	}
+	ctx = context.WithoutCancel(ctx)
+	for began := time.Now(); p.queryLeader(ctx) == "" && time.Since(began) < patience; {
+		time.Sleep(leaderPoll)
+	}
+	p.inject(ctx, *c.last)
 }
 
 // healQuorum chooses a quorum, and heals everything that may not stay.
