@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -81,9 +82,15 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	bounded, cancel := context.WithTimeout(ctx, options.Budget.Time)
 	defer cancel()
 	claim := policy.Of(run.Manifest.Claim)
-	if !model.packed || len(claim.Guarantees()) > 0 || claim.Available() == history.OnEveryNode {
+	if !model.packed || len(claim.Guarantees()) > 0 || claim.Available() == history.OnEveryNode || run.Manifest.Drivers != "" {
 		run = unpacked(run)
 	}
+	if run.Manifest.Drivers == history.DrivenAlone {
+		result := checkDriven(bounded, run, claim, options)
+		result.Took = time.Since(began)
+		return result
+	}
+	run, driverRuns := driverrun.Separate(run)
 
 	mistake := trial.CheckClient(run)
 	if mistake.Certain {
@@ -119,6 +126,10 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	} else if run.History.Torn != "" {
 		result.leave("The history is truncated, and the missing part may contain a violation.")
 	}
+	var driven Promises
+	if run.Manifest.Drivers != "" {
+		driven = Promises{result.checkDrivers(comparing, run, driverRuns, options)}
+	}
 	result.markKnown(run, claim, data.report)
 	result.Violations = foremost(result.Violations)
 	for i, v := range result.Violations {
@@ -134,7 +145,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 			result.Warnings = append(result.Warnings, fmt.Sprintf("Could not write the Porcupine visualization: %v.", err))
 		}
 	}
-	promises := result.promised(run, claim, findings, data, gaps)
+	promises := result.promised(run, claim, findings, data, gaps, driven)
 	result.judgeEffort(run, promises.Conformance() == NotAsClaimed)
 	result.conclude(run, claim, promises)
 	if mistake.Text != "" {
@@ -154,9 +165,13 @@ func (r *Result) judgeEffort(run *history.Run, broken bool) {
 	if !broken && r.Statistics.OK > 0 {
 		r.Caveats = append(r.Caveats, trial.Untested(run, r.Statistics, r.Counter)...)
 	}
-	if !run.IsTrial() {
-		return
+	if run.IsTrial() {
+		r.addCoverage(run, broken)
 	}
+}
+
+// addCoverage adds the evidence that a trial's faults reached the system.
+func (r *Result) addCoverage(run *history.Run, broken bool) {
 	r.Caveats = append(trial.Caveats(run, r.Statistics, r.firstLoss()), r.Caveats...)
 	r.Coverage = append(trial.Coverage(run, r.Statistics, r.firstLoss()), sometimesCoverage(r.Assertions)...)
 	vacuous, warnings := trial.Unreached(run, r.firstLoss())

@@ -18,8 +18,8 @@ import (
 )
 
 // promised returns the promises of the run's claim, apart from those that conclude adds. Gaps are those of a trial.
-func (r *Result) promised(run *history.Run, claim policy.Policy, findings []weaker.Finding, data dataCheck, gaps trial.Gaps) Promises {
-	promises := slices.Concat(r.guaranteed(claim, findings), r.forbidden(run, claim, data), available(run, claim), r.implicit(run, claim, data, gaps))
+func (r *Result) promised(run *history.Run, claim policy.Policy, findings []weaker.Finding, data dataCheck, gaps trial.Gaps, driven Promises) Promises {
+	promises := slices.Concat(r.guaranteed(claim, findings), r.forbidden(run, claim, data), available(run, claim), r.implicit(run, claim, data, gaps), driven)
 	if data.severe != "" {
 		promises.requireLossLimits(claim, findings, data.severe)
 	}
@@ -44,7 +44,7 @@ func (r *Result) conclude(run *history.Run, claim policy.Policy, promises Promis
 func (promises Promises) blame(run *history.Run, claim policy.Policy, violations []anomaly.Violation) {
 	for _, v := range violations {
 		if !claim.AllowsViolation(v) {
-			cmp.Or(promises.find(promiseOf(run, claim, v)), promises.find(claims.Consistent)).refute(v.Title())
+			cmp.Or(promises.find(promiseOf(run, claim, v)), promises.find(claims.Consistent), promises.find(claims.Driven)).refute(v.Title())
 		}
 	}
 }
@@ -52,6 +52,8 @@ func (promises Promises) blame(run *history.Run, claim policy.Policy, violations
 // promiseOf returns the name of the implicit promise that a violation breaks.
 func promiseOf(run *history.Run, claim policy.Policy, v anomaly.Violation) string {
 	switch {
+	case len(v.Witness) > 0 && v.Witness[0].Kind == history.DriverRun:
+		return claims.Driven
 	case hasName(v, anomaly.LostCommit) && trial.AfterRestart(run, v):
 		return claims.Durable
 	case hasName(v, anomaly.LostCommit):

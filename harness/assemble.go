@@ -51,7 +51,7 @@ func (r *run) assemble() {
 		AtMost: func(wait time.Duration) time.Duration {
 			return r.atMost(r.inspection.CatchUpLimit(wait), closeReserve+checkReserve)
 		},
-		List: target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Sometimes: target.Sometimes,
+		List: target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Sometimes: target.Sometimes, Driven: target.Drivers != nil,
 	}
 	if target.ReplicatedLog.Read != nil && !r.isShared() {
 		r.prober.ReadLog = r.evidence.ReadLog

@@ -88,7 +88,9 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 			trial.Workload = workload
 		}
 	}
-	if trial.Workload == nil {
+	if trial.Workload == nil && trial.Target.Drivers != nil {
+		return found, fmt.Errorf(`%s has drivers but no client to examine; try them with "run --nemesis none"`, trial.Target)
+	} else if trial.Workload == nil {
 		return found, cmp.Or(lacks, errors.New("no workload to run"))
 	}
 	claim := trial.Target.Claim

@@ -31,6 +31,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -178,6 +179,9 @@ type Target struct {
 	// StartRestarts is how many times each node may exit and be restarted before the cluster is first
 	// ready, at most MaxStartRestarts. The default is up to 5, and -1 means that such an exit ends the trial.
 	StartRestarts int
+	// Drivers are the system's own load and check, which run beside the clients of any workload. A target file or a
+	// rashomontest.System sets them.
+	Drivers drivers.Source
 	// Faults are custom faults that belong to this system.
 	Faults []Fault
 	// Maintenance has the operations that the faults transfer, snapshot, compact, defrag and admin call.

@@ -46,6 +46,8 @@ func (a availability) livenessPossible(ctx context.Context) error {
 	switch {
 	case a.trial.policy().Available() == "":
 		return fmt.Errorf("%s does not claim to be available with a majority (Claim.Available)", a.trial.Target)
+	case !a.trial.hasClients():
+		return errors.New("it needs a client, and the trial has only drivers")
 	case ctx.Err() != nil:
 		return errors.New("the trial stopped early")
 	case changing:

@@ -23,7 +23,7 @@ func (r *run) writeManifest() error {
 		Version: history.Version, Target: r.Target.Name, Options: r.Target.Options, File: r.Target.File, WorkloadFile: r.WorkloadFile,
 		Workload: r.Workload.Name(), Nemesis: r.nemesisName(), World: r.World.Name(), Virtual: r.isVirtual(), Claim: r.Target.Claim, Kinds: r.kinds(), Elected: elected,
 		RequestedFaults: r.requestedFaults(), NoFailover: r.Target.NoFailover, LeaderOnly: r.Target.LeaderOnly,
-		Roles: r.layout.Roles, ServingRoles: r.layout.Serving, DependencyRoles: r.layout.Dependencies,
+		Drivers: r.driven(), Roles: r.layout.Roles, ServingRoles: r.layout.Serving, DependencyRoles: r.layout.Dependencies,
 		Derived:  history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate},
 		Replayed: replayed, Test: call.Name, TestFlags: call.Flags, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
 	}

@@ -21,6 +21,7 @@ type faultPacer struct {
 	plannedQuiet    time.Duration                // before the warm-up
 	recoveryTimeout func() time.Duration         // nil if the user has limited the waits
 	leaders         *leaderQuery                 // nil if the system has no leader
+	unobserved      bool                         // no operation shows whether the system serves, so faults cannot wait for that
 	current         atomic.Pointer[pacing.Pacer] // nil before the faults phase
 }
 
@@ -30,8 +31,12 @@ const minLeaderPoll = 50 * time.Millisecond
 // start creates the pacer at the beginning of the faults phase.
 func (p *faultPacer) start(began time.Duration, leaders *leaderQuery) {
 	p.leaders = leaders
+	extends, allowance := p.trial.automatic.duration, p.trial.Duration-DefaultDuration
+	if p.unobserved {
+		extends, allowance = false, 0
+	}
 	pacer := pacing.New(pacing.Config{
-		Began: began, Extends: p.trial.automatic.duration, Allowance: p.trial.Duration - DefaultDuration,
+		Began: began, Extends: extends, Allowance: allowance,
 		Limit: p.trial.failoverTimeout(), LimitText: p.trial.describeTimeout("Failover", p.trial.failoverTimeout()),
 		Recovery: p.recoveryTimeout, Timeout: p.trial.Timeout, Waits: p.trial.Waits, Kinds: p.trial.kinds(),
 		Stateless: p.trial.frontNodes(), HasLeader: p.leaders != nil, NoFailover: p.trial.Target.NoFailover,
@@ -50,6 +55,11 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery) {
 // observe passes a completed operation to the calibration and the pacer.
 func (p *faultPacer) observe(o *history.Operation) {
 	p.load.Calibration.Observe(o)
+	p.inform(o)
+}
+
+// inform passes a completed operation to the pacer.
+func (p *faultPacer) inform(o *history.Operation) {
 	if pacer := p.current.Load(); pacer != nil {
 		p.recordAll(pacer.Completed(o))
 	}
@@ -57,7 +67,9 @@ func (p *faultPacer) observe(o *history.Operation) {
 
 // sparesOperations reports whether the trial avoids operations that are unlikely to show anything. That pays where
 // the simulation traces every system call, but would bias the figures of a comparison.
-func (r *run) sparesOperations() bool { return r.programs.traced.Load() && !r.hasCases() }
+func (r *run) sparesOperations() bool {
+	return r.programs.traced.Load() && !r.hasCases() && r.hasClients()
+}
 
 // focusesLoad reports whether the load is concentrated around the faults. It stays even if a rate or a number
 // of operations was asked for.
@@ -69,7 +81,7 @@ func (r *run) focusesLoad() bool {
 // change the trials of all other systems.
 func (r *run) limitExpense() {
 	simulation, ok := cluster.As[interface{ Work() time.Duration }](r.members)
-	if !ok || !r.automatic.rate || simulation.Work() == 0 {
+	if !ok || !r.automatic.rate || !r.hasClients() || simulation.Work() == 0 {
 		return
 	}
 	now := r.recorder.Now()
@@ -107,7 +119,7 @@ func (p *faultPacer) pace(ctx context.Context, next history.Event) time.Duration
 		p.leaders.prefetch(ctx) // the nemesis asks too, but then it is too late to hold the fault
 	}
 	for {
-		recovered := next.Type == history.Inject && !p.load.Recovery(p.load.Situation.LastHealed()).Waits
+		recovered := next.Type == history.Inject && (!p.trial.hasClients() || !p.load.Recovery(p.load.Situation.LastHealed()).Waits)
 		decision := pacer.Decide(p.load.Recorder.Now(), next, recovered)
 		p.recordAll(decision.Events)
 		p.load.Throttle(decision.Load)

@@ -39,6 +39,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 	if r.aging.Ages {
 		sample = newAgedSample(r.Workload, r.load.Generators)
 	}
+	r.startDrivers(ctx)
 	r.load.Start(ctx)
 	defer r.load.Stop()
 	if r.aging.Ages {
@@ -87,6 +88,9 @@ func (r *run) phases(ctx, clean context.Context) error {
 		return err
 	}
 	r.healed = r.recorder.Now()
+	if r.drivers != nil {
+		r.drivers.Healed()
+	}
 	if r.endIfCollapsed(clean) {
 		return r.failure(ctx)
 	}
@@ -96,6 +100,12 @@ func (r *run) phases(ctx, clean context.Context) error {
 	}
 	r.begin(history.Recovery)
 	healed := r.recorder.Now()
+	if !r.hasClients() {
+		concurrently.Sleep(ctx, r.Recovery)
+		r.begin(history.Final)
+		r.drivers.Finish(ctx, r.recoveryTimeout())
+		return r.failure(ctx)
+	}
 	r.load.Wait(ctx, r.Recovery, 0)
 	decided := func() bool { return r.inspection.EndsEarly() && (r.watch.sawCrash() || r.availability.unserved.Load()) }
 	if !decided() {
@@ -112,6 +122,9 @@ func (r *run) phases(ctx, clean context.Context) error {
 	} else if decided() {
 		r.begin(history.Final)
 		return nil
+	}
+	if r.drivers != nil && !r.measured {
+		r.drivers.Finish(ctx, r.recoveryTimeout())
 	}
 	if !r.measured && !r.availability.unserved.Load() && !r.watch.sawCrash() {
 		healthyPhase{r.Trial, r.load, workers, r.recoveryTimeout()}.run(ctx)
@@ -147,6 +160,9 @@ func (r *run) endIfCollapsed(clean context.Context) bool {
 // answer arrives, because faults would then show nothing.
 func (r *run) warmUp(ctx context.Context) error {
 	r.load.Wait(ctx, r.Quiet, r.Operations)
+	if !r.hasClients() {
+		return nil
+	}
 	calibration := r.load.Calibration
 	planned := r.recorder.Now()
 	state := func(now time.Duration) pacing.WarmUp {
@@ -265,6 +281,9 @@ func (r *run) play(trial, clean context.Context, endPhase func(cause error)) (he
 
 		Roles: r.Target.Roles, Maintenance: r.Target.Maintenance, Serves: r.load.Serves, Updated: r.load.Updated, CaughtUp: r.caughtUp,
 		AwaitsFailover: func(fault int) bool { return r.pacer.current.Load().AwaitsFailover(r.recorder.Now(), fault) },
+	}
+	if !r.hasClients() {
+		stage.Serves, stage.Updated = nil, nil
 	}
 	if r.leaders != nil {
 		stage.Leader, stage.Leaders, stage.LeaderTimeout = r.leaders.leader, r.leaders.all, r.leaders.slow

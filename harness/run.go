@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/coverage"
+	"github.com/rashomon-io/rashomon/harness/internal/driving"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
@@ -43,6 +44,7 @@ type run struct {
 	members *membership.Cluster
 	watch   *watch
 	clients *clients
+	drivers *driving.Runner  // nil if the target has none
 	leaders *leaderQuery     // nil if the system has no leader
 	sampler *probing.Sampler // nil if the target has no probe
 
@@ -180,7 +182,7 @@ func (r *run) build(ctx context.Context, env *runenv.Env) error {
 	programs.members, r.watch.members, r.programs = r.members, r.members, programs
 	all, err := r.World.Build(ctx, cluster.Spec{
 		Nodes: cluster.Names(r.Nodes + len(r.members.Spares())), Roles: r.layout.Roles, Ports: r.Target.Ports, Services: r.services(),
-		Dependencies: r.layout.Dependencies, Program: programs.program, Faults: r.needs(), Logs: filepath.Join(r.files, history.LogsDir),
+		Dependencies: r.layout.Dependencies, Program: programs.program, Faults: r.worldFaults(ctx), Logs: filepath.Join(r.files, history.LogsDir),
 		Exited: r.watch.exited, Lost: r.watch.lost, Stormed: r.watch.stormed, Progress: progress, SyncTime: cmp.Or(r.SyncTime, DefaultSyncTime),
 	})
 	if err != nil {
@@ -197,6 +199,10 @@ func (r *run) build(ctx context.Context, env *runenv.Env) error {
 
 // record runs the phases, and writes the history and the events.
 func (r *run) record(ctx context.Context) (err error) {
+	defer r.closeDrivers()
+	if err := r.prepareDrivers(ctx); err != nil {
+		return err
+	}
 	sessions := r.clients.connectAll(ctx, r.members.Home)
 	if r.leaders != nil && len(r.needs()) > 0 && !r.isVirtual() {
 		r.leaders.measure(ctx)
@@ -253,8 +259,12 @@ func (r *run) record(ctx context.Context) (err error) {
 	}
 	r.clients.crashes.watching.Store(true)
 	r.assembleLoad(sessions)
+	if !r.hasClients() {
+		r.load.Describe = r.drivers.Describe
+	}
 	stopSampling := r.prober.StartSampling(ctx)
 	err = r.phases(ctx, clean)
+	r.closeDrivers()
 	stopSampling()
 	if hung := r.load.Close(); hung != nil {
 		r.tell("%v", hung)
@@ -287,6 +297,7 @@ func (r *run) collect(ctx context.Context) error {
 	if r.seemsToHang(catchUp) {
 		stacks = r.saveStacks(ctx)
 	}
+	uncollected := r.collectAssertions(ctx)
 	r.evidence.EndWriting(ctx)
 	if r.nemesisName() != "none" {
 		r.recorder.Event(r.meter.Finish(ctx, unlinked, r.Target.LogFiles))
@@ -297,7 +308,7 @@ func (r *run) collect(ctx context.Context) error {
 		return r.layout.IsDependency(node) || r.watch.quotes(node, line) || stacks.Has(node, line)
 	})
 	r.evidence.KeepLogs(ctx)
-	return cmp.Or(r.failure(ctx), r.prober.Write(catchUp), writeDeviations(r.members.Cluster, r.recorder, r.Dir))
+	return cmp.Or(r.failure(ctx), uncollected, r.prober.Write(catchUp), writeDeviations(r.members.Cluster, r.recorder, r.Dir))
 }
 
 // check checks what was recorded, and writes the result.

@@ -157,6 +157,9 @@ func (t *Trial) complete(ctx context.Context) error {
 			t.layout.Roles[spare] = t.Target.MembersRole
 		}
 	}
+	if err := t.validateDrivers(); err != nil {
+		return err
+	}
 	t.Concurrency = cmp.Or(t.Concurrency, t.defaultConcurrency())
 	if t.Concurrency < 1 || t.Concurrency > MaxConcurrency {
 		return fmt.Errorf("trial: invalid client count %d (want 1 to %d)", t.Concurrency, MaxConcurrency)

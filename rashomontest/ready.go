@@ -23,7 +23,7 @@ func (s System) ready(ctx context.Context, c cluster.Cluster, model *typedmodel.
 		if err != nil {
 			return fmt.Errorf("%s: %w", node, err)
 		}
-		if model != nil && !model.CanProbe() {
+		if s.Dial == nil || model != nil && !model.CanProbe() {
 			err = staysOpen(connection)
 		}
 		_ = connection.Close() // nothing was sent
@@ -53,6 +53,9 @@ func staysOpen(connection net.Conn) error {
 }
 
 func (s System) request(ctx context.Context, address string, model *typedmodel.Workload) error {
+	if s.Dial == nil {
+		return nil
+	}
 	client, err := s.Dial(ctx, address)
 	if err != nil {
 		return err

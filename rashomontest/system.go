@@ -20,11 +20,12 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// A System is a replicated server and its client. It needs Dial, and one of Package, Command, Image, Containers,
-// Compose and Main, unless each of its Roles has a program.
+// A System is a replicated server and its client. It needs Dial or Drivers, and one of Package, Command, Image,
+// Containers, Compose and Main, unless each of its Roles has a program.
 type System struct {
 	// Name identifies the system in messages, reports and comparisons. The default is the last element of its
 	// Package, Image or Command.
@@ -75,6 +76,8 @@ type System struct {
 	// unknown, and also while the node is down. If it succeeds without a server, a hunt can see which workloads the
 	// client supports. Otherwise the default is "register".
 	Dial func(ctx context.Context, address string) (Client, error)
+	// Drivers are the system's own load and check. They replace Dial, or run beside its clients.
+	Drivers Drivers
 	// Setup, if not nil, forms the cluster, for example by asking the first node to add the others. It is called once,
 	// when all nodes listen, so it must retry by itself until there is a leader or its context ends. Each node's
 	// Address is for Setup's own requests, and its Ports are what the other nodes need to reach it.
@@ -181,7 +184,7 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 		}
 		target.IgnoreLogs = append(target.IgnoreLogs, pattern)
 	}
-	err := cmp.Or(s.validateRoles(), s.validate())
+	err := cmp.Or(s.validateRoles(), s.validate(), s.useDrivers(&target))
 	if err == nil && s.Compose != nil {
 		err = s.useCompose(&target)
 	}
@@ -214,7 +217,7 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 
 func (s System) validate() error {
 	switch {
-	case s.Dial == nil:
+	case s.Dial == nil && (s.Drivers.isZero() || s.Model != nil):
 		return errors.New("a System needs Dial")
 	case s.Model != nil && (s.Workload != "" || s.Guarantees != nil):
 		return errors.New(`System.Workload and Guarantees do not apply to a Model; to allow its violations, add "disorder" to Allow`)
@@ -244,5 +247,8 @@ func (s System) claim() (history.Claim, error) {
 }
 
 func (s System) open(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
+	if s.Dial == nil {
+		return drivers.NoClient{}, nil
+	}
 	return s.Dial(ctx, c.ClientAddress(node, ""))
 }

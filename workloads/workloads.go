@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // All returns the workloads with their defaults, in the order of lists. They are
@@ -29,6 +30,9 @@ func ByName(name string, own ...harness.Workload) (harness.Workload, error) {
 			return workload, nil
 		}
 		names = append(names, workload.Name())
+	}
+	if name == driverrun.Workload {
+		return onlyDrivers{}, nil
 	}
 	return nil, fmt.Errorf("unknown workload %q (available: %s)", name, strings.Join(names, ", "))
 }

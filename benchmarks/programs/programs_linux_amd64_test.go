@@ -131,7 +131,7 @@ func TestComposeFile(t *testing.T) {
 	shared := strings.Replace(p.read("compose.yml"), "volumes: [/var/lib/store]", "volumes: [both:/var/lib/store]", 1)
 	shared = strings.Replace(shared, "  job:\n", "  job:\n    volumes: [both:/in]\n", 1) + "volumes: {both: {}}\n"
 	p.must(os.WriteFile(filepath.Join(p.dir, "compose.yml"), []byte(shared), 0o600))
-	p.run("run compose.yaml"+powerLoss, "shares the volume both with another")
+	p.run("run compose.yaml"+powerLoss, "disk faults do not reach the volumes that containers share")
 }
 
 func TestRedisLosesCommitsInAFailover(t *testing.T) {

@@ -89,6 +89,9 @@ const (
 	AssertionFailed Name = "assertion failed" // a node logged that an always assertion was false
 )
 
+// CheckFailed means that a driver's own check of the system failed.
+const CheckFailed Name = "check failed"
+
 // Diverged means that a replica still lacked an acknowledged update after settling, which another replica had.
 const Diverged Name = "replica diverged"
 
@@ -134,7 +137,7 @@ var All = slices.Concat([]Name{
 }, ofKV, ofWatch, ofLease, ofIsolation, []Name{
 	NoRecovery, NoProgress, NodeCrashed, NoRestart, LogPattern, AssertionFailed, MessageStorm,
 	ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety,
-	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, MembersDiffer,
+	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, MembersDiffer, CheckFailed,
 })
 
 var ofIsolation = []Name{

@@ -90,8 +90,11 @@ func (c Command) initCompose(command *cobra.Command, compose string, claim scaff
 	if err != nil {
 		return failureError{fmt.Errorf("init: %w", err)}
 	}
-	printCreated(command, result, "Check the guesses and edit any part marked REPLACE, then run the test",
-		[]string{c.Name, "run", filepath.Join(filepath.Dir(compose), scaffold.ComposeTargetFile)})
+	advice, verb := "Check the guesses and edit any part marked REPLACE, then run the test", "run"
+	if result.Suite {
+		advice, verb = "This is an Antithesis suite. Check the list of nodes, then run it", "hunt"
+	}
+	printCreated(command, result, advice, []string{c.Name, verb, filepath.Join(filepath.Dir(compose), scaffold.ComposeTargetFile)})
 	return nil
 }
 

@@ -32,6 +32,8 @@ type Services struct {
 	// HostNames keeps the nodes' IP addresses out of their places, as [AddressFault] requires. Peers and public ports
 	// then have the node's name as their host, and nodes listen on 0.0.0.0. It works in the netns, docker and sim worlds.
 	HostNames bool
+	// Commands lets drivers run in the containers of nodes and companions, and collects what Antithesis SDKs write there.
+	Commands bool
 }
 
 // A Build describes how to build an image.

@@ -48,6 +48,8 @@ type Manifest struct {
 	ServingRoles    []string `json:"serving_roles,omitempty"`
 	DependencyRoles []string `json:"dependency_roles,omitempty"`
 
+	Drivers Driven `json:"drivers,omitempty"`
+
 	Concurrency int `json:"concurrency"`
 	// RatePerSecond is of all clients together; 0 means as fast as they can.
 	RatePerSecond float64 `json:"rate_per_second,omitempty"`
@@ -160,6 +162,9 @@ func (r *Run) Issued() [][]Operation {
 	issued := make([][]Operation, max(1, r.Manifest.Concurrency))
 	last := make([]Operation, len(issued))
 	for _, o := range r.History.Operations {
+		if r.Manifest.Drivers != "" && o.Kind == DriverRun { // No client has issued it, and a replay runs its drivers anew.
+			continue
+		}
 		client := o.Process % len(issued)
 		before := last[client]
 		last[client] = o

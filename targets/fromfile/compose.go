@@ -60,6 +60,9 @@ func expandChoices(source string, choices compose.Choices) (string, error) {
 
 // servesAt reports whether clients connect to the node at that index of f.Nodes.
 func (f *file) servesAt(index int) bool {
+	if f.Drivers != nil && f.Drivers.Antithesis && !f.hasClient() {
+		return false // Its commands know their own addresses.
+	}
 	rest := len(f.Nodes)
 	for _, r := range f.Roles {
 		rest -= r.Count
@@ -74,5 +77,6 @@ func (f *file) servesAt(index int) bool {
 
 // runsClientCode reports whether clients are programs, which connect wherever a node sends them.
 func (f *file) runsClientCode() bool {
-	return f.Client.program != nil || slices.ContainsFunc(slices.Collect(maps.Values(f.Client.steps)), func(s *step) bool { return s != nil && s.isCommand() })
+	return f.Client.program != nil || f.Drivers != nil && !f.Drivers.Antithesis && f.Drivers.container() == "" ||
+		slices.ContainsFunc(slices.Collect(maps.Values(f.Client.steps)), func(s *step) bool { return s != nil && s.isCommand() })
 }

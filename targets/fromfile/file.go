@@ -52,6 +52,7 @@ type file struct {
 	SimulatedMemory word              `json:"simulated-memory,omitempty" jsonschema:"memory of each node in the simulation, such as 4GiB; a node that uses more is killed (default: 2GiB)"`
 	SimulatedDisk   word              `json:"simulated-disk,omitempty" jsonschema:"data that each node can write in the simulation before its disk is full, such as 8GiB (default: 1GiB)"`
 	Client          clients           `json:"client,omitempty" jsonschema:"a step for each operation, or the command or Go package of a client program that reads and writes JSON lines"`
+	Drivers         *driverSection    `json:"drivers,omitempty" jsonschema:"the system's own load and check, or its Antithesis suite; they replace the client, or run beside it"`
 	Database        *database         `json:"database,omitempty" jsonschema:"connection settings for a PostgreSQL- or MySQL-compatible database; makes client optional"`
 	Workloads       []string          `json:"workloads,omitempty" jsonschema:"workloads that the client program supports (default: all except kv, watch and lease)"`
 	RequestFields   []string          `json:"request-fields,omitempty" jsonschema:"optional input fields of kv and watch that the client program implements: limit, count_only, revision, progress (default: none)"`
@@ -209,7 +210,7 @@ func (f *file) validate() error {
 		return errors.New(`missing key "name"; add a name for the system, such as "name: mystore"`)
 	case !f.namesProgram() && (len(f.Roles) == 0 || slices.ContainsFunc(f.Roles, func(r role) bool { return !r.namesProgram() })):
 		return errors.New(`missing key "program", "image" or "compose"; add one to say how to start a node, or "go" for a Go package`)
-	case len(f.Client.program)+len(f.Client.steps) == 0 && f.Database == nil:
+	case !f.hasClient() && f.Drivers == nil:
 		return errors.New(`missing key "client"; add a step for each operation, or the command of a client program, such as [python3, client.py]`)
 	case f.Ready != inquiry{} && f.Database != nil && f.Client.program == nil:
 		return errors.New("ready: cannot be combined with database, which has a built-in readiness check; remove ready")
@@ -247,7 +248,7 @@ func (f *file) validate() error {
 	if _, err := f.withSettings(cluster.Place{}); err != nil {
 		return err
 	}
-	if err := cmp.Or(f.Trial.validate(), f.validateRequestFields(), f.validateSteps(), f.validateWorld()); err != nil {
+	if err := cmp.Or(f.Trial.validate(), f.validateRequestFields(), f.validateSteps(), f.validateDrivers(), f.validateWorld()); err != nil {
 		return err
 	}
 	if _, err := f.clientCommand(f.chosen, f.example().Settings); err != nil {

@@ -28,6 +28,9 @@ func (f *file) commandObstacle() string {
 	if f.Client.program != nil && f.Client.source == nil {
 		return "the client's command is simulated only with --world sim"
 	}
+	if f.Drivers != nil {
+		return "the drivers' commands are simulated only with --world sim"
+	}
 	for _, s := range f.steps {
 		if len(s.Run) > 0 {
 			return fmt.Sprintf("the command of %q is simulated only with --world sim", s.key)
@@ -64,7 +67,8 @@ func (f *file) realWorld() string {
 
 // simulatesImage reports whether the nodes use their image in the simulation. They do if they would in their default world.
 func (f *file) simulatesImage() bool {
-	return f.project != nil || !f.runsOnHost() || !f.Image.isEmpty() && f.Trial.World == choice.Docker || f.lacksProgram
+	return f.project != nil || !f.runsOnHost() || !f.Image.isEmpty() && f.Trial.World == choice.Docker || f.lacksProgram ||
+		f.Drivers != nil && (f.Drivers.Antithesis || f.Drivers.Image != "")
 }
 
 // runCommand runs a run or go step to its end, or kills it when ctx ends.

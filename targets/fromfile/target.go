@@ -97,7 +97,7 @@ func Target(word string) (harness.Target, error) {
 		if f.Database != nil {
 			target.Ready, target.Prepare = s.answers, s.makeTables
 		}
-		return target, nil
+		return s.withDrivers(target)
 	}
 	target.Ready, target.Prepare = s.programsReady, s.startPrograms
 	target.Open = func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
@@ -105,7 +105,7 @@ func Target(word string) (harness.Target, error) {
 		client.servedBy = func(ctx context.Context, server string) { s.servedBy(ctx, c, server) }
 		return client, nil
 	}
-	return target, nil
+	return s.withDrivers(target)
 }
 
 // Fits returns nil, or why the nodes that a file describes cannot run in the world of that name.

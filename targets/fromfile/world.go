@@ -60,6 +60,9 @@ func (f *file) world() (cluster.World, string) {
 			return world, "the target file names it"
 		}
 	}
+	if d := f.Drivers; d != nil && (d.Antithesis || d.Image != "") && f.Compose == "" {
+		return dockerWorld(), "the drivers run in containers"
+	}
 	if missing := f.firstOfRoles((*file).onlyInImage); missing != "" {
 		return dockerWorld(), "the target file has an image, and " + missing + " is not on this machine"
 	}

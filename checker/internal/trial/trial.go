@@ -69,7 +69,7 @@ func GapsOf(run *history.Run) (gaps Gaps, uncoveredUpdates int) {
 
 // Warnings say what makes a trial worth less than it seems, but change no verdict.
 func Warnings(run *history.Run, s statistics.Statistics) []string {
-	return slices.Concat(shortFaults(run, s), unservedFaults(run), fewAnswers(s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run))
+	return slices.Concat(shortFaults(run, s), unservedFaults(run), fewAnswers(run, s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run))
 }
 
 // eventsOf returns the run's events of one type.

@@ -27,10 +27,6 @@ func Vacuous(run *history.Run, s statistics.Statistics) string {
 	if reason := untold(run); reason != "" && s.OK > 0 {
 		return reason
 	}
-	wanted := run.Manifest.Nemesis
-	landed := slices.ContainsFunc(run.Events, func(e history.Event) bool {
-		return e.Type == history.Inject && felt(run, e) || e.Type == history.Stop // a violation came before any fault
-	})
 	switch {
 	case s.OK == 0:
 		return fmt.Sprintf("None of %d operations succeeded. Check the client errors.", s.Operations)
@@ -47,6 +43,15 @@ func Vacuous(run *history.Run, s statistics.Statistics) string {
 	if why, wholly := unlinked(run, s); wholly {
 		return why
 	}
+	return NoFault(run)
+}
+
+// NoFault says why a trial tested nothing if it should have injected faults and did not, or returns "".
+func NoFault(run *history.Run) string {
+	wanted := run.Manifest.Nemesis
+	landed := slices.ContainsFunc(run.Events, func(e history.Event) bool {
+		return e.Type == history.Inject && felt(run, e) || e.Type == history.Stop // a violation came before any fault
+	})
 	if wanted != "" && wanted != "none" && !landed {
 		return fmt.Sprintf("No fault was injected, although the nemesis is %q. Check for skipped faults, or run longer.", wanted)
 	}

@@ -26,9 +26,9 @@ func neverCame(run *history.Run, s statistics.Statistics) (all []string) {
 
 // fewAnswers warns if hardly anything was answered during the faults: what is not
 // answered cannot be wrong.
-func fewAnswers(s statistics.Statistics) []string {
+func fewAnswers(run *history.Run, s statistics.Statistics) []string {
 	share := s.During.Availability()
-	if len(s.Faults) == 0 || share < 0 || share >= enoughShare {
+	if len(s.Faults) == 0 || share < 0 || share >= enoughShare || run.Manifest.Drivers == history.DrivenAlone {
 		return nil
 	}
 	return []string{fmt.Sprintf("Only %.1f %% of operations got a response during faults, so little was tested; use a longer interval (--interval, Schedule.Interval) or a different fault.", 100*share)}

@@ -87,13 +87,13 @@ func (c *containers) createCompanion(ctx context.Context, name string) (id strin
 		EndpointSettingsModifier: c.assignAddress(name),
 		ConfigModifier: func(config *container.Config) {
 			configure(config, program)
-			config.Hostname = host
+			config.Hostname, config.Env = host, slices.Concat(config.Env, c.commandEnv(name))
 		},
 		HostConfigModifier: func(host *container.HostConfig) {
 			configureHost(host, program)
 			host.NetworkMode = container.NetworkMode(c.network)
 			host.ExtraHosts = c.spec.Services.Hosts[name].Knows
-			host.Mounts = c.volumes(program)
+			host.Mounts = c.withCommandMounts(c.volumes(program))
 		},
 	})
 	if err != nil {

@@ -172,6 +172,7 @@ type containers struct {
 	spare lifecycle.AddressPool // for ChangeAddress
 
 	companions map[string]string // the IDs of their containers, by name
+	collector  string            // the ID of the container that keeps assertions, if there is one
 
 	reporting sync.Mutex // serializes report
 
@@ -202,7 +203,7 @@ func (c *containers) createAll(ctx context.Context) (err error) {
 	}
 	// From here on there is something to be left behind.
 	for _, step := range []func(context.Context) error{
-		c.engine.choosePublishing, c.buildImages, c.containPackages, c.keepClean, c.describeNodes, c.createShared, c.createHolders, c.checkAlone,
+		c.engine.choosePublishing, c.buildImages, c.containPackages, c.keepClean, c.describeNodes, c.createShared, c.startCollector, c.createHolders, c.checkAlone,
 		c.forwardPorts, c.publishPorts, c.createTargets, c.createCompanions,
 	} {
 		if err := ctx.Err(); err != nil {

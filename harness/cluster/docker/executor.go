@@ -29,7 +29,13 @@ func (c *containers) Execute(ctx context.Context, name cluster.Node, command []s
 
 // exec runs a command in a container and returns its exit status.
 func (e *engine) exec(ctx context.Context, id string, command []string, stdout, stderr io.Writer) (int, error) {
-	created, err := e.api.ExecCreate(ctx, id, client.ExecCreateOptions{Cmd: command, AttachStdout: true, AttachStderr: true})
+	return e.execWith(ctx, id, client.ExecCreateOptions{Cmd: command}, stdout, stderr)
+}
+
+// execWith is like exec with further options. An attached standard input stays empty, and ends with ctx.
+func (e *engine) execWith(ctx context.Context, id string, options client.ExecCreateOptions, stdout, stderr io.Writer) (int, error) {
+	options.AttachStdout, options.AttachStderr = true, true
+	created, err := e.api.ExecCreate(ctx, id, options)
 	if err != nil {
 		return 0, err
 	}

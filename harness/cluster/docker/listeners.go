@@ -17,6 +17,9 @@ var engineResolver = netip.AddrFrom4([4]byte{127, 0, 0, 11})
 // PortProblem describes the first running node that does not listen on its main port. It returns
 // "" if there is none. The harness calls it while it waits for the cluster, so it also corrects a wrong guess of that port.
 func (c *containers) PortProblem(ctx context.Context) string {
+	if c.spec.Services.Commands && c.spec.Services.Port == 0 && c.spec.Services.Names != nil { // Nothing uses the main port.
+		return ""
+	}
 	for _, name := range c.spec.Nodes {
 		n := c.nodes[name]
 		if n.life.State() != cluster.Running || n.listened.Load() {

@@ -62,6 +62,7 @@ func (n *node) createTarget(ctx context.Context, program cluster.Program) error 
 		Cmd:        config.Cmd,
 		ConfigModifier: func(config *container.Config) {
 			configure(config, program)
+			config.Env = slices.Concat(config.Env, n.commandEnv(n.name))
 			config.OpenStdin = true // and nobody ever writes there
 			if program.Container.Image == "" {
 				config.WorkingDir = cmp.Or(config.WorkingDir, data)
@@ -70,7 +71,7 @@ func (n *node) createTarget(ctx context.Context, program cluster.Program) error 
 		HostConfigModifier: func(to *container.HostConfig) {
 			configureHost(to, program)
 			n.join(to)
-			to.Mounts = host.Mounts
+			to.Mounts = n.withCommandMounts(host.Mounts)
 		},
 	})
 	if err != nil {

@@ -1,12 +1,10 @@
 package sim
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"path"
 	"slices"
@@ -18,9 +16,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
@@ -64,6 +60,8 @@ type container struct {
 	host     cluster.Host
 	untested func(what string)
 	inputs   *inputs.Recorder
+	shared   sharedVolumes
+	provided []string // further variables of the simulation
 
 	image   *imagefiles.Image // of the next start
 	mounted *imagefiles.Image
@@ -89,9 +87,12 @@ func (d containerDisk) Harm(harm cluster.Harm) error {
 
 // mount replaces the machine's files by those of the image. The data directories keep their contents.
 func (c *container) mount(program cluster.Program) error {
-	dirs, err := services.DataDirs(program, c.image.Volumes, nil)
+	dirs, err := c.shared.dataDirs(program, c.image.Volumes)
 	if err == nil {
 		err = c.disk.MountImage(c.image.Files, dirs)
+	}
+	if err == nil {
+		err = c.shared.mount(c.disk, program, c.untested)
 	}
 	if err != nil {
 		return err
@@ -144,7 +145,7 @@ func (c *container) prepareStart(config *tracer.Config, program cluster.Program)
 		return err
 	}
 	defaults := []string{containerPath, "HOSTNAME=" + c.host.Name, "HOME=" + home, logs.AntithesisFile(files.AntithesisDevice).Variable()}
-	c.env, c.workDir = tracedEnv(defaults, c.image.Env, program.Env), path.Join("/", cmp.Or(settings.WorkDir, c.image.WorkDir))
+	c.env, c.workDir = tracedEnv(defaults, c.image.Env, program.Env, c.provided), path.Join("/", cmp.Or(settings.WorkDir, c.image.WorkDir))
 
 	absolute := datadir.Files(program)
 	maps.DeleteFunc(absolute, func(name string, _ []byte) bool { return !path.IsAbs(name) })
@@ -199,35 +200,4 @@ func (c containers) AwaitCompanions(ctx context.Context) error { return c.startu
 // Health reports whether a node's health check has succeeded. If it has failed, ending is the end of an error message that says how.
 func (c containers) Health(name cluster.Node) (healthy bool, ending string) {
 	return c.startup.Healthy(name), c.startup.LastFailure(name)
-}
-
-// Execute implements cluster.Executor. The command ends with the node, and stops while that is paused.
-func (c containers) Execute(ctx context.Context, name cluster.Node, command []string, stdout, stderr io.Writer) error {
-	n, sys := c.nodes[name], c.system
-	switch {
-	case n == nil:
-		return fmt.Errorf("unknown node %q", name)
-	case !n.contained:
-		return fmt.Errorf("%s runs no image, so it has no container to run a command in", name)
-	case !n.alive():
-		return fmt.Errorf("%s is not running", name)
-	case len(command) == 0:
-		return errors.New("the command is empty")
-	}
-	m := n.machine
-	process := m.configure(sys.nextLaunchPID(), stderr)
-	process.Files = m.disk.Join(stdout, stderr)
-	config := sys.configureTraced(cluster.Program{}, fmt.Sprint(name, " command ", process.PID), process)
-	config.Args, config.Wall, config.Stdin = command, n.clock.showAfter, bytes.NewReader(nil)
-	if err := m.container.enter(&config); err != nil {
-		return err
-	}
-	belong(n.number)
-	l, err := m.commands.startTraced(config)
-	belong(0)
-	if err != nil {
-		return err
-	}
-	defer context.AfterFunc(ctx, func() { m.commands.end(l, kernel.Exit{Signal: syscall.SIGKILL}) })()
-	return errors.Join(l.wait(), ctx.Err())
 }

@@ -17,6 +17,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/world/logs"
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
@@ -52,6 +54,7 @@ func (s *simulation) Launch(program cluster.Program, dir string, direct bool, st
 	if err != nil {
 		return nil, nil, err
 	}
+	table.SetAntithesis(logs.NewAntithesisFile(filepath.Join(s.spec.Logs, driverrun.LogsDir), 1))
 	if stdin == nil {
 		stdin = strings.NewReader("")
 	}

@@ -6,25 +6,21 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/internal/world/commands"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
 // checkServices returns an error if the simulation cannot give the containers what their description requires.
 func checkServices(all cluster.Services, programs map[string]cluster.Program) error {
 	const advice = "; use --world docker"
-	shared := services.SharedVolumes(programs)
 	for _, name := range slices.Sorted(maps.Keys(programs)) {
-		program, service := programs[name], cmp.Or(all.Names[name], name)
-		for _, volume := range slices.Sorted(maps.Values(program.Container.Volumes)) {
-			if shared[volume] {
-				return fmt.Errorf("service %s shares the volume %s with another, and simulated machines cannot share files"+advice, service, volume)
-			}
-		}
+		service := cmp.Or(all.Names[name], name)
 		for _, port := range all.Hosts[name].Published {
 			if port.Required {
 				return fmt.Errorf("service %s advertises the published port %d to clients, and the simulation publishes no ports"+advice, service, port.Host)
@@ -66,7 +62,11 @@ func (m *machine) contain() {
 	for _, alias := range slices.Concat([]string{host.Name, service}, host.Aliases) {
 		m.system.stack.AddAlias(name, alias)
 	}
-	m.container = &container{disk: m.disk, host: host, untested: m.system.noteUntested, inputs: &m.system.host.inputs}
+	m.container = &container{disk: m.disk, host: host, untested: m.system.noteUntested, inputs: &m.system.host.inputs, shared: m.system.shared}
+	if all.Commands {
+		m.disk.LinkAntithesis(path.Join(assertionsDir, commands.OutputFile))
+		m.container.provided = []string{commands.OutputVariable + "=" + assertionsDir}
+	}
 }
 
 // startServices starts the companions, and returns the cluster of a simulation whose nodes run images.

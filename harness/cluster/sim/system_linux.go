@@ -49,6 +49,7 @@ type system struct {
 	stack           *sockets.Stack
 	clients         *kernel.Process
 	clientDisk      *files.Disk // nil before their first program
+	shared          sharedVolumes
 	launches        launches
 	launched        int // how many programs other than nodes have started
 	host            hostView
@@ -97,7 +98,11 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 		return placesOf(s.spec, func(node cluster.Node, i int) string { return s.ipAddress(node, s.nodes[node].ports[i]) })
 	}
 	if s.contained {
-		if err := checkServices(s.spec.Services, programs); err != nil {
+		err := checkServices(s.spec.Services, programs)
+		if err == nil {
+			sys.shared, err = sys.newSharedVolumes(programs)
+		}
+		if err != nil {
 			return err
 		}
 		for _, usual := range places() {
@@ -204,8 +209,10 @@ func (sys *system) escape(name cluster.Node, what string) {
 func (sys *system) close() error {
 	sys.closed = true
 	sys.launches.close()
-	if sys.clientDisk != nil {
-		sys.clientDisk.Close()
+	for _, disk := range []*files.Disk{sys.clientDisk, sys.shared.disk} {
+		if disk != nil {
+			disk.Close()
+		}
 	}
 	if sys.releaseCore != nil {
 		sys.releaseCore()

@@ -70,7 +70,9 @@ type Load struct {
 	// Stop, so that no value is written twice.
 	Generators []Generator
 	// Observe, if not nil, receives every completed operation. The caller sets it before Start.
-	Observe       func(*history.Operation)
+	Observe func(*history.Operation)
+	// Describe, if not nil, replaces the counts of operations in a line of progress.
+	Describe      func() string
 	Situation     Situation
 	LatestUpdates persistence.Sample
 

@@ -56,6 +56,9 @@ func (l *Load) Progress(target fmt.Stringer, hasFaults bool) func() string {
 		if phase == history.Quiet {
 			phase = "warm-up"
 		}
+		if l.Describe != nil {
+			return fmt.Sprintf("%s: %-8s  %s%s", target, phase, l.Describe(), faults)
+		}
 		return fmt.Sprintf("%s: %5.1f s  %-8s  %.0f operations/s, %d failed, %d unknown%s",
 			target, now.Seconds(), phase, rate, counts.Failed, counts.Unknown, faults)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -30,7 +31,8 @@ type seat struct {
 	home       cluster.Node // where the worker was pinned when it last looked
 	node       cluster.Node // where its client is now
 	process    int
-	session    *Session // nil if no client is open
+	processes  atomic.Int64 // how many it has had after its first
+	session    *Session     // nil if no client is open
 	previous   *history.Operation
 	search     leaderSearch // used if only the leader serves
 	former     *Session     // at the node that the search has just left
@@ -169,10 +171,15 @@ func (s *seat) move(r *Round) bool {
 	return false
 }
 
+func (s *seat) newProcess() int { return s.index + len(s.load.seats)*int(s.processes.Add(1)) }
+
+// NewProcess returns the number of a process that no worker will have. It may be called concurrently.
+func (l *Load) NewProcess() int { return l.seats[0].newProcess() }
+
 // sit starts a new process at a node.
 func (s *seat) sit(node cluster.Node) {
 	s.leave()
-	s.process += len(s.load.seats)
+	s.process = s.newProcess()
 	s.node = node
 }
 
@@ -222,7 +229,7 @@ func (s *seat) complete(operation *history.Operation) {
 		s.load.counts.failed.Add(1)
 	default:
 		s.load.counts.unknown.Add(1)
-		s.process += len(s.load.seats)
+		s.process = s.newProcess()
 		s.leave()
 	}
 	if operation.Error != "" {

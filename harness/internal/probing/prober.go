@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -17,6 +18,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/assertions"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 
@@ -38,6 +41,7 @@ type Prober struct {
 	MaxLag      uint64
 	DurableTerm bool
 	Sometimes   map[string]*regexp.Regexp
+	Driven      bool // so that drivers and companions assert too
 
 	views *history.MemberViews // the first lasting disagreement about the members
 }
@@ -134,11 +138,30 @@ func (p *Prober) Write(catchUp *history.CatchUp) error {
 	return history.WriteProbes(p.Dir, &probes)
 }
 
+// asserters returns the directories of logs whose assertions count.
+func (p *Prober) asserters() []string {
+	all := p.Members.All()
+	if !p.Driven {
+		return all
+	}
+	entries, _ := os.ReadDir(filepath.Join(p.Dir, history.LogsDir)) // The drivers have written to it.
+	for _, entry := range entries {
+		if entry.IsDir() && !strings.HasPrefix(entry.Name(), ".") {
+			all = append(all, entry.Name())
+		}
+	}
+	return xslices.Distinct(all)
+}
+
 // findAssertions scans the nodes' output, and the log files that have been collected.
 func (p *Prober) findAssertions() (found []history.Assertion, reasons []string) {
 	tally := assertions.NewTally(p.Sometimes)
-	for _, node := range p.Members.All() {
-		for _, name := range []string{"stderr.log", "stdout.log", "data"} {
+	for _, node := range p.asserters() {
+		names := []string{"stderr.log", "stdout.log", "data"}
+		if node == driverrun.LogsDir {
+			names, _ = fs.Glob(os.DirFS(filepath.Join(p.Dir, history.LogsDir, node)), "*.log") // The pattern is valid.
+		}
+		for _, name := range names {
 			err := filepath.WalkDir(filepath.Join(p.Dir, history.LogsDir, node, name), func(path string, entry fs.DirEntry, err error) error {
 				if err != nil || !entry.Type().IsRegular() {
 					return err

@@ -114,6 +114,7 @@ var anomalies = map[string]map[anomaly.Name]string{
 		anomaly.NoRestart:       "a node exited after a power loss, before it had served a request again",
 		anomaly.LogPattern:      "a node logged a panic, a fatal error, a data race, or a line that the target forbids",
 		anomaly.AssertionFailed: "a node logged that an always assertion was false",
+		anomaly.CheckFailed:     "a driver's own check of the system failed",
 	},
 	"Replica logs": {
 		anomaly.ElectionSafety:     "two nodes led the same term, or a node voted for two candidates in one term",

@@ -18,6 +18,10 @@ var workloads = map[string]struct{ does, detects string }{
 		"reads, writes and compare-and-sets integers under a changing set of keys",
 		"any linearizability violation, such as a stale read, lost commit or double swap",
 	},
+	"drivers": {
+		"runs the system's own load and check",
+		"only what those check themselves",
+	},
 	"set": {
 		"adds unique elements to one set and occasionally reads all of it",
 		"exactly which acknowledged elements were lost; stale and phantom reads",

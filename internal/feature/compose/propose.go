@@ -32,6 +32,11 @@ func Propose(compose string) (target []byte, notes []string, err error) {
 	if len(from.Services) == 0 {
 		return nil, nil, fmt.Errorf("%s defines no services, or only services with profiles that are not enabled", compose)
 	}
+	if images := suiteImages(from, compose); len(images) > 0 && len(suiteNodes(from, images)) > 0 {
+		c := Config{File: filepath.Base(compose), Nodes: suiteNodes(from, images), Serves: func(int) bool { return false }}
+		p := newProject(from, c)
+		return p.suiteProposal(c), p.proposalNotes(compose), nil
+	}
 	nodes := likelyNodes(from)
 	name := cmp.Or(imageName(nodes[0]), nodes[0].Name)
 	if system := systemOf(nodes[0]); system != nil {
@@ -47,21 +52,30 @@ func Propose(compose string) (target []byte, notes []string, err error) {
 		}
 	}
 	p := newProject(from, c)
-	notes = slices.Concat(notes, p.Notes, overrideNote(compose))
+	return p.proposal(name, c, nodes, backs, string(source)), append(notes, p.proposalNotes(compose)...), nil
+}
+
+// proposalNotes says what a trial would ignore or reject in the Compose file.
+func (p *Project) proposalNotes(compose string) []string {
+	notes := slices.Concat(p.Notes, overrideNote(compose))
 	for _, problem := range p.problems {
 		notes = append(notes, "The cluster cannot start yet: "+problem)
 	}
-	return p.proposal(name, c, nodes, backs, string(source)), notes, nil
+	return notes
+}
+
+// writeNodes writes the keys name, compose and nodes, the last with a comment.
+func (p *Project) writeNodes(b *strings.Builder, name string, c Config, comment string) {
+	fmt.Fprintf(b, "name: %q\ncompose: %q\n\n# %s\n", name, c.File, comment)
+	if len(p.Companions) > 0 {
+		fmt.Fprintf(b, "# These services run without faults: %s\n", strings.Join(slices.Sorted(maps.Keys(p.Companions)), ", "))
+	}
+	fmt.Fprintf(b, "nodes: %s\n", quotedList(c.Nodes))
 }
 
 func (p *Project) proposal(name string, c Config, nodes []types.ServiceConfig, backs int, source string) []byte {
 	var b strings.Builder
-	fmt.Fprintf(&b, "name: %q\ncompose: %q\n\n", name, c.File)
-	b.WriteString("# The services that faults affect, as SERVICE:CLIENT_PORT. Without a port, the image must expose exactly one.\n")
-	if len(p.Companions) > 0 {
-		fmt.Fprintf(&b, "# These services run without faults: %s\n", strings.Join(slices.Sorted(maps.Keys(p.Companions)), ", "))
-	}
-	fmt.Fprintf(&b, "nodes: %s\n", quotedList(c.Nodes))
+	p.writeNodes(&b, name, c, "The services that faults affect, as SERVICE:CLIENT_PORT. Without a port, the image must expose exactly one.")
 	if backs > 0 {
 		fmt.Fprintf(&b, "roles: [{name: back, count: %d}, {name: front, serves: true}] # Clients use only the front nodes.\n", backs)
 	}

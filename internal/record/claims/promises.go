@@ -13,6 +13,9 @@ const (
 	TestedEnough = "the run tested enough"
 )
 
+// Driven is the name of the promise of a trial that has drivers.
+const Driven = "the drivers' own checks pass"
+
 // Answers is the name of the promise of history.OnEveryNode.
 const Answers = "every running node answers"
 

@@ -63,8 +63,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 	}
 	warned := s.addPromises(result)
 	if run.IsTrial() {
-		s.Add("tested", fmt.Sprintf("%s (%s answered), %s, seed %d",
-			plural.Count(figures.Operations, "operation"), plural.Digits(figures.OK), Faults(figures.Faults), run.Manifest.Seed))
+		s.Add("tested", fmt.Sprintf("%s, %s, seed %d", work(run.Manifest, figures), Faults(figures.Faults), run.Manifest.Seed))
 		s.addRoles(run.Manifest)
 	}
 	if figures.Settling < 0 { // An update that seems lost may only be late.
@@ -73,7 +72,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 			s.Add("the data is", result.Unsettled)
 		}
 	}
-	if s.Verdict == Pass && run.IsTrial() {
+	if s.Verdict == Pass && run.IsTrial() && run.Manifest.Drivers != history.DrivenAlone {
 		s.addService(figures)
 	}
 	s.addWarnings(xslices.Filter(result.Warnings, func(text string) bool { return !slices.Contains(warned, text) }))
@@ -84,7 +83,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 		return s
 	}
 	restarted := slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Type == history.Restart })
-	if s.Verdict == Pass && run.IsTrial() && !restarted && s.Lost == "" {
+	if s.Verdict == Pass && run.IsTrial() && !restarted && s.Lost == "" && run.Manifest.Drivers != history.DrivenAlone {
 		s.NotTested = append(s.NotTested, "whether the data survives a restart of all nodes")
 	}
 	s.AddSome("fault error", figures.Troubles)
@@ -108,6 +107,7 @@ func (s *Summary) Show(run *history.Run, v anomaly.Violation) {
 	s.Sentence, s.Cause = v.Title()+": "+statement.Sentence, statement.Rows
 	s.Finding = cause.Identity(run, v)
 	s.Witness = WitnessLines(Marked(v), v.Elements, run.History.Untimed)
+	s.addDriverOutput(v)
 	if advice := persistenceAdvice(run, v); advice != "" {
 		s.Rows = slices.Insert(s.Rows, 0, Row{Label: "note", Text: advice})
 	}

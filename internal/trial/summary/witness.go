@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
@@ -61,6 +62,9 @@ func Client(o history.Operation) string {
 func Call(o history.Operation, about []int64) string {
 	if o.Kind == history.Transact {
 		return transaction(o)
+	}
+	if _, ok := driverrun.Of(o); ok {
+		return oneline.Escape(o.Key, 300)
 	}
 	if text, ok := kvop.Describe(&o); ok {
 		return oneline.Escape(text, 300)

@@ -56,7 +56,7 @@ func OpenOutput(dir string, node cluster.Node, title string) (o Output, err erro
 func (o Output) Close() {
 	o.Stdout.Close()
 	o.Stderr.Close()
-	o.Antithesis.close()
+	o.Antithesis.Close()
 }
 
 // LastLine returns the last line that is not blank of what the run has written to its standard error, shortened.

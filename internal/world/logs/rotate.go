@@ -58,8 +58,8 @@ func awaitUse(ctx context.Context, path string, held *lease) bool {
 	return false
 }
 
-// close stops rotating, and removes the file if it is empty. It does nothing unless r has been started.
-func (r *Rotator) close() {
+// Close stops rotating, and removes the file if it is empty. It does nothing unless r has been started.
+func (r *Rotator) Close() {
 	if r == nil || r.stop == nil {
 		return
 	}

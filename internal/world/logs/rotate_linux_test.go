@@ -14,7 +14,7 @@ func TestRotatorKeepsWhatEachOpenWrote(t *testing.T) {
 	_, path, _ := strings.Cut(r.Start(), "=")
 	const script = `exec 3>"$0"; for text in tool worker; do printf 'server ' >&3; printf $text >"$0"; done`
 	output, err := exec.CommandContext(t.Context(), "sh", "-c", script, path).CombinedOutput()
-	r.close()
+	r.Close()
 	if err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}

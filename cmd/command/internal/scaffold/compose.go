@@ -1,6 +1,7 @@
 package scaffold
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -28,7 +29,12 @@ func WriteForCompose(compose string, claim Claim) (Result, error) {
 		return Result{}, fmt.Errorf("%s already exists; rename or remove it", path)
 	}
 	s := &scaffold{Result: Result{Notes: notes}}
-	if err := s.create(path, fmt.Appendf(text, "\n%s\n", claim.YAML())); err != nil {
+	if s.Suite = bytes.Contains(text, []byte("\ndrivers:")); !s.Suite {
+		text = fmt.Appendf(text, "\n%s\n", claim.YAML())
+	} else if claim != 0 {
+		return Result{}, errors.New("an Antithesis suite has its own checks, so no claim applies to it")
+	}
+	if err := s.create(path, text); err != nil {
 		s.undo()
 		return Result{}, err
 	}

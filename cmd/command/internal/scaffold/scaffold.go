@@ -45,6 +45,9 @@ type Options struct {
 
 // A Result describes a scaffold.
 type Result struct {
+	// Suite means that the target file runs an Antithesis suite.
+	Suite bool
+
 	Files []string // absolute paths
 	Notes []string // what the user needs to know or do, such as pinned versions
 }

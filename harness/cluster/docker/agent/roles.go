@@ -25,6 +25,7 @@ func Serve(others map[string]func(args []string) error) {
 	role := map[string]func(args []string) error{
 		"holder": hold, "agent": Main, "gate": vdso.Gate, "disk": onDisk, "command": runCommandFile,
 		"listening-addresses": printListeners, "redirect-port": redirectPort,
+		DriverRole: runDriver, ExecutablesRole: printExecutables, CollectorRole: collectAssertions, AssertionsRole: printAssertions,
 	}[os.Args[1]]
 	if role == nil {
 		role = others[os.Args[1]]

@@ -153,7 +153,7 @@ func (d *Disk) makeDirs(name string) (*inode, error) {
 			if at.dir.zone == hostZone {
 				return nil, unix.EROFS
 			}
-			dir = d.newInode(at.dir.zone, unix.S_IFDIR|0o755)
+			dir = at.dir.disk.newInode(at.dir.zone, unix.S_IFDIR|0o755)
 			at.dir.link(at.name, dir)
 		} else if !dir.isDir() {
 			return nil, unix.ENOTDIR
@@ -191,6 +191,26 @@ func (d *Disk) AddFiles(files map[string][]byte) error {
 		}
 	}
 	return nil
+}
+
+// Executables returns the paths of the executable files in the subdirectories of dir, relative to that and sorted.
+func (d *Disk) Executables(dir string) (names []string) {
+	find := func(name string) *inode {
+		at, err := d.root.resolve(name, always)
+		if err != nil || at.node == nil {
+			return new(inode)
+		}
+		return at.node
+	}
+	for _, subdir := range find(dir).entries {
+		for _, file := range find(path.Join(dir, subdir.name)).entries {
+			name := path.Join(subdir.name, file.name)
+			if n := find(path.Join(dir, name)); n.kind() == unix.S_IFREG && n.mode&0o111 != 0 {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
 }
 
 // detach gives a file of an image its own copy of the contents, before they change.

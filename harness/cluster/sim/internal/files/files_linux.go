@@ -215,7 +215,7 @@ func (d *Disk) installIn(dir *inode, name string, content []byte) error {
 	if old := dir.child(at.name); old != nil && old.isDir() {
 		return unix.EISDIR
 	}
-	n := d.newInode(dir.zone, unix.S_IFREG|0o755)
+	n := dir.disk.newInode(dir.zone, unix.S_IFREG|0o755)
 	n.evidence = at.isEvidence()
 	dir.link(at.name, n)
 	b := n.backing.open()

@@ -29,6 +29,11 @@ const (
 // AntithesisDevice is where a program's Antithesis SDK writes. Unlike a file, it is not affected by faults.
 const AntithesisDevice = "/dev/antithesis"
 
+// LinkAntithesis gives [AntithesisDevice] another absolute path, below /dev.
+func (d *Disk) LinkAntithesis(name string) {
+	d.hostDir(path.Dir(name)).link(path.Base(name), d.root.child("dev").child(path.Base(AntithesisDevice)))
+}
+
 // mountRoot creates the root directory and the devices.
 func (d *Disk) mountRoot() {
 	d.root = d.newInode(hostZone, unix.S_IFDIR|0o755)

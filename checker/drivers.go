@@ -1,0 +1,142 @@
+package checker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/checker/internal/trial"
+	"github.com/rashomon-io/rashomon/checker/statistics"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/load"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+)
+
+// checkDriven returns the result of a trial that has only drivers. It says nothing about what those do not check.
+func checkDriven(ctx context.Context, run *history.Run, claim policy.Policy, options Options) Result {
+	rest, runs := driverrun.Separate(run)
+	result := Result{Version: resultVersion, Verdict: Valid, Model: driverrun.Workload, Statistics: statistics.Measure(run), Torn: run.History.Torn}
+	driven := result.checkDrivers(ctx, run, runs, options)
+	driven.doubt(strings.Join(result.judgeTrial(rest).All(), " "))
+	driven.doubt(strings.Join(result.Gaps, " "))
+	result.markKnown(run, claim, nil)
+	result.Violations = foremost(result.Violations)
+	promises := Promises{driven, counted(claims.Healthy, len(run.Nodes()), "node", "")}
+	promises.blame(run, claim, result.Violations)
+
+	broken := promises.Conformance() == NotAsClaimed
+	if !broken {
+		result.Vacuous = trial.NoFault(run)
+	}
+	if !slices.ContainsFunc(runs, func(r driverrun.Run) bool { return r.Records }) {
+		result.Caveats = counts.Caveats{{Text: "anything but the drivers' own checks, so not linearizability"}}
+	}
+	result.addCoverage(rest, broken)
+	result.conclude(run, claim, promises)
+	return result
+}
+
+// checkDrivers adds the violations that the runs of drivers show, and returns the promise as it stands without those.
+func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driverrun.Run, options Options) Promise {
+	promise, checks := pending(claims.Driven), 0
+	for _, d := range runs {
+		switch {
+		case d.Failed():
+			r.addViolations(failedCheck(runs, d))
+		case d.Succeeded() && d.Records:
+			promise.doubt(r.checkRecorded(ctx, run, d, options))
+			checks++
+		case d.Succeeded() && d.Checks:
+			checks++
+		case d.Succeeded():
+		case d.Purpose == driverrun.Check || d.Records || d.Checks && d.Outcome == history.Fail:
+			promise.doubt(fmt.Sprintf("The driver %q has no result: %s.", d.Key, sentence.OneLine(d.Problem())))
+		}
+	}
+	promise.doubt(r.checkLoadRecovers(runs))
+	if !slices.ContainsFunc(runs, func(d driverrun.Run) bool { return d.Succeeded() || d.Failed() }) {
+		promise.doubt("No driver finished.")
+	}
+	promise.hold(checks, "check")
+	if promise.Required && promise.Status == NotChecked && r.Verdict == Valid {
+		r.Verdict, r.Reason = Unknown, promise.Detail
+	}
+	return promise
+}
+
+// failedCheck returns the violation of a run that has failed. The witness of a final check begins with the first load,
+// because anything since then may be its cause.
+func failedCheck(runs []driverrun.Run, d driverrun.Run) anomaly.Violation {
+	v := anomaly.Violation{
+		Anomaly: anomaly.CheckFailed, Witness: []history.Operation{d.Operation},
+		Sentence: fmt.Sprintf("The driver %q failed at %s: %s.", d.Key, sentence.Seconds(d.Complete), sentence.OneLine(d.Problem())),
+	}
+	if d.Key != string(driverrun.Check) {
+		v.Part = d.Key
+	}
+	if d.Purpose == driverrun.Check && runs[0].Purpose != driverrun.Check {
+		v.Witness = []history.Operation{runs[0].Operation, d.Operation}
+	}
+	return v
+}
+
+// checkLoadRecovers adds a violation if the load never succeeded after the faults. If the load is not known to be
+// repeatable, it returns that as a doubt instead.
+func (r *Result) checkLoadRecovers(runs []driverrun.Run) (doubt string) {
+	attempts := xslices.Filter(runs, func(d driverrun.Run) bool { return d.Purpose == driverrun.Recovery })
+	if len(attempts) == 0 || slices.ContainsFunc(attempts, driverrun.Run.Succeeded) {
+		return ""
+	}
+	last := attempts[len(attempts)-1]
+	text := fmt.Sprintf("The load failed all %s in the %s after the faults, the last with %s.",
+		sentence.Several(len(attempts), "time"), sentence.Seconds(last.Invoke-attempts[0].Invoke), sentence.OneLine(last.Problem()))
+	if !slices.ContainsFunc(runs, driverrun.Run.Succeeded) || strings.Contains(last.Error, "was stopped") {
+		return text
+	}
+	r.addViolations(anomaly.Violation{
+		Anomaly: anomaly.NoRecovery, Time: last.Invoke,
+		Sentence: text + " If the system needs longer, raise --recovery-timeout. A load must also work on what a failed run has left behind.",
+	})
+	return ""
+}
+
+// checkRecorded checks the history that a driver has written, against the trial's claim. It returns why that has no result.
+func (r *Result) checkRecorded(ctx context.Context, run *history.Run, d driverrun.Run, options Options) (doubt string) {
+	reading := load.Options{MemoryBytes: options.Budget.MemoryBytes}
+	reading.Jepsen.Model = d.Model
+	recorded, err := load.Path(filepath.Join(run.Dir, driverrun.HistoryFile), reading)
+	if err != nil {
+		return fmt.Sprintf("The history of the driver %q cannot be read: %s.", d.Key, sentence.OneLine(err.Error()))
+	}
+	name := cmp.Or(d.Model, recorded.Run.Manifest.Workload, Register.name)
+	model, known := Named(name)
+	if !known {
+		return fmt.Sprintf("The history of the driver %q needs the unknown model %q.", d.Key, name)
+	}
+	if len(policy.Of(run.Manifest.Claim).Guarantees()) > 0 || len(policy.Of(recorded.Run.Manifest.Claim).Guarantees()) == 0 {
+		recorded.Run.Manifest.Claim = run.Manifest.Claim
+	}
+	options.Drawing = ""
+	result := Check(ctx, recorded.Run, model, options)
+	if result.AsClaimed == Undecided {
+		return fmt.Sprintf("The history of the driver %q has no verdict: %s", d.Key, result.Why())
+	}
+	if result.AsClaimed == NotAsClaimed {
+		v := xslices.Find(result.Foremost(recorded.Run.Manifest.Claim), func(anomaly.Violation) bool { return true })
+		r.addViolations(anomaly.Violation{
+			Anomaly: cmp.Or(v.Anomaly, anomaly.CheckFailed), Key: v.Key, Witness: []history.Operation{d.Operation},
+			Sentence: fmt.Sprintf("In the history that the driver %q wrote, with its own times: %s The file %s has that history.",
+				d.Key, cmp.Or(v.Sentence, strings.Join(result.Unexpected(recorded.Run.Manifest.Claim), ", ")+"."), driverrun.HistoryFile),
+		})
+	}
+	return ""
+}

@@ -1,0 +1,81 @@
+package agent
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/rashomon-io/rashomon/internal/world/commands"
+	"github.com/rashomon-io/rashomon/internal/world/logs"
+)
+
+// AssertionsDir is where all containers mount the volume to which their Antithesis SDKs write.
+const AssertionsDir = "/.rashomon-assertions"
+
+// These roles run in a container of their own, and take the names of other containers.
+const (
+	// CollectorRole makes a directory for each, and gives each of its processes a file of its own.
+	CollectorRole = "collect-assertions"
+	// AssertionsRole prints what one has written. It waits for the collector.
+	AssertionsRole = "print-assertions"
+)
+
+// collecting is a file that exists once the collector is ready.
+const collecting = AssertionsDir + "/.ready"
+
+// AssertionsEnv returns the variables that make a container write to its directory.
+func AssertionsEnv(container string) []string {
+	dir := path.Join(AssertionsDir, container)
+	return []string{assertionsFile(container).Variable(), commands.OutputVariable + "=" + dir}
+}
+
+func assertionsFile(container string) logs.AntithesisFile {
+	return logs.AntithesisFile(path.Join(AssertionsDir, container, "local.jsonl"))
+}
+
+func collectAssertions(containers []string) error {
+	syscall.Umask(0) // Containers have any user.
+	for _, name := range containers {
+		dir := path.Join(AssertionsDir, name)
+		if err := errors.Join(os.MkdirAll(dir, 0o777), os.WriteFile(path.Join(dir, commands.OutputFile), nil, 0o666)); err != nil {
+			return err
+		}
+		(&logs.Rotator{File: assertionsFile(name)}).Start()
+	}
+	if err := os.WriteFile(collecting, nil, 0o666); err != nil {
+		return err
+	}
+	return hold(nil)
+}
+
+func printAssertions(args []string) error {
+	if len(args) != 1 {
+		return errors.New("want one container")
+	}
+	for _, err := os.Stat(collecting); err != nil; _, err = os.Stat(collecting) {
+		time.Sleep(10 * time.Millisecond)
+	}
+	dir := path.Join(AssertionsDir, args[0])
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		// Opening an unused file would rotate it.
+		if info, err := entry.Info(); err != nil || info.Size() == 0 || filepath.Ext(entry.Name()) != ".jsonl" && entry.Name() != "sdk.json" {
+			continue
+		}
+		file, err := os.Open(path.Join(dir, entry.Name()))
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(os.Stdout, file)
+		if err := errors.Join(err, file.Close()); err != nil {
+			return err
+		}
+		fmt.Println()
+	}
+	return err
+}

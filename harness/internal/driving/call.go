@@ -1,0 +1,162 @@
+package driving
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+)
+
+// killGrace is how long a driver may take to return after its context has ended.
+const killGrace = 5 * time.Second
+
+var (
+	errTimedOut    = errors.New("timed out")
+	errInterrupted = errors.New("was stopped")
+)
+
+// call runs a driver once. It records the run if the trial has begun.
+func (r *Runner) call(ctx context.Context, d *drivers.Driver, purpose driverrun.Purpose) driverrun.Run {
+	nodes, out := r.Serving(), new(output)
+	turn := int(r.turn.Load())
+	call := drivers.Call{
+		Cluster: r.Cluster, Nodes: nodes, Node: nodes[turn%len(nodes)], Seed: r.Seed, Number: int(r.runs.Add(1)), Dir: r.dir, Logs: r.logs(), Output: out,
+	}
+	run := driverrun.Run{Input: driverrun.Input{Purpose: purpose, Number: call.Number, Checks: d.Checks, Records: d.History != nil, Model: d.Model}}
+	run.Operation = history.Operation{Kind: history.DriverRun, Key: d.Name, Input: history.JSON(run.Input)}
+	if !d.Contained {
+		run.Node = call.Node
+	}
+	complete := r.invoke(&run.Operation)
+	err := r.execute(ctx, d, call)
+	if err == nil && d.History != nil {
+		err = r.saveHistory(ctx, d, call)
+	}
+	text := out.String()
+	r.conclude(&run, d, err, text)
+	complete()
+
+	if err != nil { // The next run tries another node, as a client with a list of addresses would.
+		r.turn.CompareAndSwap(int64(turn), int64(turn+1))
+		r.unsuccessful.Add(1)
+	} else {
+		r.succeeded.Add(1)
+	}
+	if err == nil && slices.Contains(r.plan.Expected, d.Name) {
+		text += assertion(d.Name, true)
+	}
+	log := filepath.Join(r.logs(), run.LogName())
+	if err := r.budget.save(log, r.Secrets.Mask(text), err != nil && d.Checks); err != nil {
+		r.Guard.Fail(fmt.Errorf("save the output of a driver: %w", err))
+	}
+	return run
+}
+
+// invoke records the start of an operation, and returns the function that records its end.
+func (r *Runner) invoke(o *history.Operation) (complete func()) {
+	if r.recording == nil {
+		return func() {}
+	}
+	var lane *history.Lane
+	select {
+	case lane = <-r.lanes:
+	default:
+		lane = r.recording.Recorder.Lane()
+	}
+	o.Process = r.recording.NewProcess()
+	lane.Invoke(o)
+	return func() {
+		lane.Complete(o)
+		r.lanes <- lane
+		if r.recording.Completed != nil {
+			r.recording.Completed(o)
+		}
+	}
+}
+
+// execute calls a driver within its timeout. For one that must end, the time counts only once the faults are over.
+func (r *Runner) execute(ctx context.Context, d *drivers.Driver, call drivers.Call) error {
+	running, cancel := context.WithCancelCause(ctx)
+	patience, abandon := context.WithCancel(context.WithoutCancel(ctx))
+	defer abandon()
+	underFaults := d.MustEnd && r.recording != nil
+	stopTimer := concurrently.Start(patience, func(waiting context.Context) {
+		if underFaults {
+			select {
+			case <-r.healed:
+			case <-running.Done():
+			}
+		}
+		if concurrently.Sleep(running, d.Timeout) {
+			cancel(errTimedOut)
+		}
+		if concurrently.Sleep(waiting, killGrace) {
+			abandon()
+		}
+	})
+	defer stopTimer()
+	defer cancel(nil)
+	err := r.Guard.Do(patience, "the driver "+d.Name, func(context.Context) error { return d.Run(running, call) })
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(context.Cause(running), errTimedOut):
+		return fmt.Errorf("%w after %v", errTimedOut, d.Timeout)
+	case running.Err() != nil:
+		return errInterrupted
+	}
+	return err
+}
+
+func (r *Runner) saveHistory(ctx context.Context, d *drivers.Driver, call drivers.Call) error {
+	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
+	defer cancel()
+	content, err := d.History(ctx, call)
+	if err == nil {
+		err = os.WriteFile(filepath.Join(r.Dir, driverrun.HistoryFile), content, 0o666)
+	}
+	if err != nil {
+		return unreadHistory{err}
+	}
+	return nil
+}
+
+type unreadHistory struct{ error }
+
+func (e unreadHistory) Error() string {
+	return "ended, but its history could not be read: " + e.error.Error()
+}
+
+// conclude sets the outcome of a run that has ended with err, and has printed the text.
+func (r *Runner) conclude(run *driverrun.Run, d *drivers.Driver, err error, text string) {
+	unknown := errors.Is(err, errInterrupted) || errors.Is(err, errTimedOut) && !d.MustEnd ||
+		errors.As(err, new(drivers.Interrupted)) || errors.As(err, new(unreadHistory))
+	if err == nil {
+		run.Outcome = history.OK
+		return
+	}
+	run.Output = driverrun.Output{Failure: r.Secrets.Mask(err.Error()), Lines: lastLines(r.Secrets.Mask(text))}
+	switch {
+	case errors.As(err, new(drivers.NotStarted)):
+		run.Outcome, run.Error = history.Fail, run.Problem()
+	case unknown || !d.Checks: // It may have done a part of its work.
+		run.Outcome, run.Error = history.Info, run.Problem()
+	default:
+		run.Outcome, run.Operation.Output = history.Fail, history.JSON(run.Output)
+		return
+	}
+	run.Failure = ""
+}
+
+// assertion returns the line that reports whether an expected driver has succeeded.
+func assertion(name string, succeeded bool) string {
+	return fmt.Sprintf("\nrashomon-assert sometimes %v [%s succeeds]\n", succeeded, name)
+}

@@ -1,0 +1,122 @@
+// Package antithesis runs a test suite that was written for Antithesis as the drivers of a trial.
+package antithesis
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+	"github.com/rashomon-io/rashomon/internal/world/commands"
+	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
+)
+
+// Dir has a directory for each test template, in any container.
+const Dir = "/opt/antithesis/test/v1"
+
+// DefaultTimeout limits a command.
+const DefaultTimeout = 5 * time.Minute
+
+// A Suite is the test commands in the containers of a cluster.
+type Suite struct {
+	Services cluster.Services
+	Timeout  time.Duration
+}
+
+// containers returns the names of the nodes and companions.
+func (s Suite) containers(c cluster.Cluster) []string {
+	return slices.Concat(c.Nodes(), slices.Sorted(maps.Keys(s.Services.Companions)))
+}
+
+var setupComplete = regexp.MustCompile(`"antithesis_setup"\s*:\s*\{(?s:.*?)"status"\s*:\s*"complete"`)
+
+// Ready returns nil once a container has said that the set-up is complete.
+func (s Suite) Ready(ctx context.Context, c cluster.Cluster) error {
+	host, err := commands.HostOf(c)
+	if err != nil {
+		return err
+	}
+	env := runenv.Of(c)
+	if env == nil {
+		return errors.New("an Antithesis suite needs a trial")
+	}
+	if err := host.CollectAssertions(ctx); err != nil {
+		return err
+	}
+	for _, name := range s.containers(c) {
+		for _, file := range logs.AntithesisFiles(filepath.Join(env.Logs, name)) {
+			output, err := os.ReadFile(file)
+			if err != nil {
+				return err
+			}
+			if slices.ContainsFunc(bytes.Split(output, []byte("\n")), setupComplete.Match) {
+				return nil
+			}
+		}
+	}
+	return errors.New("no container has reported that the set-up is complete (antithesis_setup)")
+}
+
+// Plan is a [drivers.Source]. It chooses one template, and a way to run that.
+func (s Suite) Plan(ctx context.Context, c cluster.Cluster, random *rand.Rand) (drivers.Plan, error) {
+	host, err := commands.HostOf(c)
+	if err != nil {
+		return drivers.Plan{}, err
+	}
+	all := templates{}
+	for _, container := range s.containers(c) {
+		files, err := host.Executables(ctx, container, Dir)
+		if err != nil {
+			return drivers.Plan{}, fmt.Errorf("list the test commands of %s: %w", container, err)
+		}
+		for _, file := range files {
+			all.add(file, s.driver(host, container, file, slices.Contains(c.Nodes(), container)))
+		}
+	}
+	plan, err := all.plan(random)
+	plan.Recovered = func(ctx context.Context) error { return s.healthy(ctx, host, c.Nodes()) }
+	return plan, err
+}
+
+// driver returns the driver that runs a file below Dir.
+func (s Suite) driver(host commands.Host, container, file string, onNode bool) drivers.Driver {
+	run := func(ctx context.Context, call drivers.Call) error {
+		err := host.RunIn(ctx, container, commands.Command{Args: []string{path.Join(Dir, file)}, Env: call.Env()}, call.Output)
+		if code := drivers.ExitCode(err); onNode && err != nil && (code < 0 || code == commands.Killed || call.Cluster.State(container) != cluster.Running) {
+			return drivers.Interrupted{Err: err}
+		}
+		return drivers.OfCommand(err)
+	}
+	return drivers.Driver{Name: file, Run: run, Timeout: s.Timeout, Checks: true, Contained: true}
+}
+
+// healthy returns nil if the health checks of all nodes succeed. Commands should wait for that themselves, but many do not.
+func (s Suite) healthy(ctx context.Context, host commands.Host, nodes []cluster.Node) error {
+	const timeout = 30 * time.Second
+	for _, node := range nodes {
+		check := s.Services.Checks[node].Command
+		if len(check) == 0 {
+			continue
+		}
+		bounded, cancel := context.WithTimeout(ctx, timeout)
+		err := host.RunIn(bounded, node, commands.Command{Args: check}, io.Discard)
+		cancel()
+		if err != nil {
+			return fmt.Errorf("the health check of %s (%s) failed: %w", node, strings.Join(check, " "), err)
+		}
+	}
+	return nil
+}
