@@ -21,7 +21,8 @@ import (
 
 // Again returns the workload whose clients do what they did in the run, and nothing else:
 // each worker issues the same operations, at the same times since the load began or, for
-// the final ones, since the final phase did. What is answered decides nothing. The trial
+// the final ones, since the final phase did. What is answered decides nothing, except
+// for the inputs of a rashomontest.Session. The trial
 // must have as many clients and nodes as the run had, and no Rate.
 func Again(workload Workload, run *history.Run) Workload {
 	run, _ = settle.OneRound(run, nil)
@@ -40,9 +41,18 @@ func (a again) Generators(workers []Worker) []Generator {
 	if slices.ContainsFunc(a.run.Events, func(e history.Event) bool { return e.Type == history.Unserved }) {
 		end = history.Never / 2 // for it takes a load to show that nodes do not serve again
 	}
-	return PerWorker(func(worker Worker) Generator {
+	generators := PerWorker(func(worker Worker) Generator {
 		return &onTime{operations: a.operations(worker, false), end: end}
 	})(workers)
+	if r, ok := a.Workload.(redrawer); ok {
+		return r.Redraw(generators)
+	}
+	return generators
+}
+
+// A redrawer is a workload whose inputs depend on earlier replies, so that a replay must make them again.
+type redrawer interface {
+	Redraw(recorded []Generator) []Generator
 }
 
 // Final implements Workload.

@@ -46,6 +46,12 @@ func (k *keys) countUnknown(key int) {
 	}
 }
 
+func (k *keys) hasTooManyUnknown(key int) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.unknown[key] >= unknownPerKey
+}
+
 // last returns the highest numbers that next may have returned.
 func (k *keys) last() (key, unique int) {
 	k.mu.Lock()

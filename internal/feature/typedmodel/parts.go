@@ -87,6 +87,9 @@ func (l *loader) typed(operations []porcupine.Operation) (typed []porcupine.Oper
 		if err != nil {
 			return nil, fmt.Errorf("cannot restore an output of type %s: %w"+advice, l.workload.Out, err)
 		}
+		if origin.Outcome == history.OK {
+			l.observe(origin.Input, o.Input, o.Output)
+		}
 		typed = append(typed, o)
 	}
 	return typed, nil

@@ -42,11 +42,16 @@ type draw struct {
 	Seed   uint32 `json:"seed"`
 	Key    string `json:"key"`
 	Unique int    `json:"unique"`
+	// Client numbers the session that made the input, from 1. It is 0 if the input depends on no reply.
+	Client int `json:"client,omitempty"`
 }
+
+// inSession reports whether the input depends on a client's session. The draw may be nil.
+func (d *draw) inSession() bool { return d != nil && d.Client > 0 }
 
 func (d draw) random() *rand.Rand { return rand.New(rand.NewPCG(uint64(d.Seed), uint64(d.Unique))) }
 
-// A reference is what a history has for a value whose encoding is not complete.
+// A reference is what a history has for a value whose encoding is not complete, or that a replay must draw again.
 type reference struct {
 	Version int           `json:"#"` // no field or type has that name, and it is sorted first
 	ID      int           `json:"id"`
@@ -90,7 +95,7 @@ func (o *originals) reset() {
 
 // record returns what the history gets for a value. The draw is nil for an output.
 func (o *originals) record(value any, encoded encoding, from *draw) history.Value {
-	if encoded.complete() {
+	if encoded.complete() && !from.inSession() {
 		return encoded.content
 	}
 	o.mu.Lock()
@@ -127,13 +132,13 @@ func (o *originals) find(recorded history.Value) (original, bool) {
 
 // restore rebuilds a value from the history. It draws an input again if that gives the same JSON, because the result
 // then has the test's own sentinels and functions.
-func (w *Workload) restore(c codec, recorded history.Value) (value any, e encoding, f fidelity, err error) {
+func (w *Workload) restore(c codec, recorded history.Value, redraw func(draw) any) (value any, e encoding, f fidelity, err error) {
 	ref, err := referenceOf(recorded)
 	if err != nil {
 		return nil, e, f, err
 	}
 	if ref.Draw != nil {
-		value = w.input(*ref.Draw)
+		value = redraw(*ref.Draw)
 		e = c.encode(value)
 		if e.content.Equal(ref.Content) {
 			return value, e, min(e.fidelity(ref.Shared), copied), nil
@@ -162,12 +167,13 @@ type loader struct {
 
 	modified bool // some value has changed
 	worst    fidelity
+	sessions map[int]Session // by draw.Client
 }
 
 func (l *loader) load(c codec, recorded history.Value) (any, error) {
 	kept, found := l.workload.originals.find(recorded)
 	if !found {
-		value, _, f, err := l.workload.restore(c, recorded)
+		value, _, f, err := l.workload.restore(c, recorded, l.redraw)
 		l.worst = max(l.worst, f)
 		return value, err
 	}

@@ -29,6 +29,8 @@ type Spec struct {
 	// These may be nil.
 	Unknown  func(input any) any
 	ReadOnly func(input any) bool
+	// NewSession makes the inputs of the workers. Input then makes only those that no reply precedes.
+	NewSession func() Session
 }
 
 // A Workload runs one trial at a time.
@@ -84,6 +86,10 @@ func (w *Workload) Generators(workers []harness.Worker) []harness.Generator {
 func (w *Workload) generator(worker harness.Worker) harness.Generator {
 	var key int // of the previous operation
 	var backoff time.Duration
+	var own *client
+	if w.NewSession != nil {
+		own = w.newClient(worker.Index)
+	}
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		if previous := turn.Previous; previous != nil && previous.Outcome == history.Info {
 			if previous.Kind != serving.ModelRead {
@@ -95,8 +101,17 @@ func (w *Workload) generator(worker harness.Worker) harness.Generator {
 			backoff = 0
 		}
 		d := draw{Seed: worker.Rand.Uint32()}
+		previousKey := key
 		key, d.Unique = w.keys.next(worker.Rand)
+		// With many clients, a key would be replaced before a session could use what it has learned about it.
+		answered := turn.Previous != nil && turn.Previous.Outcome == history.OK
+		if own != nil && answered && worker.Rand.IntN(2) == 0 && !w.keys.hasTooManyUnknown(previousKey) {
+			key = previousKey
+		}
 		d.Key = keyName(key)
+		if own != nil {
+			return own.next(turn.Previous, d), true
+		}
 		return w.operation(d, w.input(d)), true
 	})
 }
@@ -143,7 +158,7 @@ func (w *Workload) inputToRun(recorded history.Value) any {
 	if kept, found := w.originals.find(recorded); found {
 		return kept.value
 	}
-	input, encoded, _, err := w.restore(w.inputs, recorded)
+	input, encoded, _, err := w.restore(w.inputs, recorded, w.input)
 	if err != nil {
 		panic(fmt.Errorf("cannot replay the input %s as a %s: %w; Input must return the same value for the same Draw", recorded, w.In, err))
 	}
