@@ -13,6 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/record/logtimes"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
@@ -227,6 +228,7 @@ func (n *node) exited(l *life, err error) {
 
 // kill cuts the node off from everything at once, and then has its Run return.
 func (n *node) kill() {
+	hooks.EndHolderDelays()
 	n.mu.Lock()
 	l := n.life
 	n.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	_ "unsafe" // for linkname
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 )
 
 // Only the runtime decides which goroutine runs. That of package overlay sets these variables; in
@@ -41,6 +42,9 @@ func canPause() error {
 func (n *node) pause(still bool) error {
 	if err := canPause(); err != nil {
 		return fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
+	}
+	if still {
+		hooks.EndHolderDelays()
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()

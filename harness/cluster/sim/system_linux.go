@@ -32,7 +32,7 @@ const nodeRoot = kernel.Root
 
 // A delayLevel says how often the goroutines of nodes are delayed.
 type delayLevel struct {
-	gap       time.Duration // for a Program.Package: the mean time between a node's delays
+	gap       time.Duration // the mean time between a node's delays; for a Program.Main, between those of lock holders
 	stallOdds uint64        // for a Program.Main: one in this many locks of a mutex is delayed
 }
 
@@ -283,8 +283,9 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) (e
 	if kind == nodekind.Package {
 		return m.bootProgram(l, program, config)
 	}
+	config.HolderGap = m.system.delays.gap
 	if config.StallOdds > 0 && !n.simulation.inspection.KeepsMainDelays() {
-		config.StallOdds = 0
+		config.StallOdds, config.HolderGap = 0, 0
 	}
 	process := kernel.NewProcess(config)
 	m.process, l.disconnect, l.terminate = process, process.Kill, process.Terminate
@@ -302,6 +303,7 @@ func (m *machine) exited(l *life, status string) {
 	n, status := m.node, m.explain(status)
 	pprof.SetGoroutineLabels(context.Background())
 	belong(0)
+	hooks.EndHolderDelays()
 	if n.exit(l, status) && n.onCrash != nil {
 		n.simulation.lives.Go(func() { n.onCrash(n.place.Node, status) })
 	}

@@ -154,7 +154,7 @@ func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Eve
 	case e.setting != nil:
 		return cause.Event{Text: e.setting.Text}
 	case d != nil && d.Site == "":
-		return cause.Event{Text: "random delays of goroutines before they lock a mutex"}
+		return cause.Event{Text: "random delays of goroutines that lock or hold a mutex"}
 	case d != nil:
 		who := "a goroutine"
 		if d.Thread != "" {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"sync"
 	"syscall"
+	"time"
 	"unsafe"
 )
 
@@ -54,11 +55,12 @@ const (
 //go:linkname adopt
 //go:linkname kill
 //go:linkname killClients
+//go:linkname endHolderDelays
 //go:linkname deliver
 //go:linkname redirect
 //go:linkname race
 var (
-	newProcess  func(handler Handler, node bool, socketTrap uintptr, stallOdds uint64) unsafe.Pointer
+	newProcess  func(handler Handler, node bool, socketTrap uintptr, stallOdds uint64, holderGap int64) unsafe.Pointer
 	enter       func(unsafe.Pointer)
 	adopt       func(unsafe.Pointer)
 	kill        func(unsafe.Pointer)
@@ -66,6 +68,8 @@ var (
 	deliver     func(unsafe.Pointer, syscall.Signal) bool // nil if the program does not import os/signal
 	redirect    func() bool
 	race        bool
+
+	endHolderDelays func() int64
 )
 
 // ErrUnpatched means that the program was not built with the patched runtime.
@@ -91,14 +95,23 @@ var redirected = sync.OnceValue(func() bool { return redirect == nil || redirect
 type Process struct{ state unsafe.Pointer }
 
 // NewNode returns a process without goroutines. If stallOdds is not zero, one in that many calls of a
-// mutex's Lock method is delayed by up to 16 ms.
-func NewNode(handler Handler, stallOdds uint64) Process {
-	return Process{newProcess(handler, true, 0, stallOdds)}
+// mutex's Lock method is delayed by up to 16 ms. If holderGap is not zero, it is the mean time between
+// the delays of goroutines that hold a mutex.
+func NewNode(handler Handler, stallOdds uint64, holderGap time.Duration) Process {
+	return Process{newProcess(handler, true, 0, stallOdds, int64(holderGap))}
+}
+
+// EndHolderDelays returns once no goroutine is delayed while it holds a mutex, which takes at most 2 ns. Call it
+// before a node is killed or paused, because other nodes may share the mutex and the data that it guards.
+func EndHolderDelays() {
+	if endHolderDelays != nil {
+		time.Sleep(time.Duration(endHolderDelays()))
+	}
 }
 
 // InterceptClients passes the sockets of all goroutines in the caller's bubble that belong to no
 // node to handler. The trap is the number of the socket system call.
-func InterceptClients(handler Handler, trap uintptr) { enter(newProcess(handler, false, trap, 0)) }
+func InterceptClients(handler Handler, trap uintptr) { enter(newProcess(handler, false, trap, 0, 0)) }
 
 // Enter moves the calling goroutine into the process. The goroutines that it starts inherit that.
 func (p Process) Enter() { enter(p.state) }

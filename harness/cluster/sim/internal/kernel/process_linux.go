@@ -34,8 +34,9 @@ type Config struct {
 	// Args is the command line, and Memory is the size of the node's machine in bytes. Without Args, there is no /proc.
 	Args   []string
 	Memory int64
-	// StallOdds is passed to hooks.NewNode.
+	// StallOdds and HolderGap are passed to hooks.NewNode.
 	StallOdds uint64
+	HolderGap time.Duration
 	// Wall implements hooks.Handler's Wall.
 	Wall func(now int64) int64
 	// Exited is called by the process's last goroutine, and must call Kill.
@@ -76,7 +77,7 @@ func NewProcess(config Config) *Process {
 	if len(config.Args) > 0 {
 		p.PublishProc(config.Args[0], config.Args)
 	}
-	p.goroutines = hooks.NewNode(p, config.StallOdds)
+	p.goroutines = hooks.NewNode(p, config.StallOdds, config.HolderGap)
 	return p
 }
 
@@ -196,7 +197,7 @@ func (p *Process) inotify(c *syscalls.Call) (uintptr, error) {
 func (p *Process) Go(f func()) { p.goroutines.Go(f) }
 
 // GoDetached is like Go, but Kill does not end the goroutine.
-func (p *Process) GoDetached(f func()) { hooks.NewNode(p, 0).Go(f) }
+func (p *Process) GoDetached(f func()) { hooks.NewNode(p, 0, 0).Go(f) }
 
 // Sockets returns the process's sockets.
 func (p *Process) Sockets() *sockets.Table { return p.sockets }

@@ -19,6 +19,7 @@ type simProcess struct {
 	// stalls counts the delays of locks that followed each other, the last of which ended at stalledUntil.
 	stalls       int
 	stalledUntil int64
+	holders      simHolderState
 }
 
 // A simHandler is the operating system of a process. It must match hooks.Handler.
@@ -46,6 +47,9 @@ type simGoroutine struct {
 type simBubble struct {
 	clients *simProcess // nil if the bubble has no simulated processes
 	held    []simLock
+	// delayed are the goroutines that sleep in simDelayHolder, which delays none until after sparedUntil.
+	delayed     []*g
+	sparedUntil int64
 }
 
 // These initialize variables of package hooks and package syscalls, which are nil in other runtimes.
@@ -55,6 +59,7 @@ type simBubble struct {
 //go:linkname simAdoptVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.adopt
 //go:linkname simKillVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.kill
 //go:linkname simKillClientsVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.killClients
+//go:linkname simEndDelaysVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.endHolderDelays
 //go:linkname simRaceVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.race
 //go:linkname simStackTopVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls.stackTop
 var (
@@ -63,12 +68,17 @@ var (
 	simAdoptVar       = simAdopt
 	simKillVar        = simKill
 	simKillClientsVar = simKillClients
+	simEndDelaysVar   = simEndHolderDelays
 	simRaceVar        = raceenabled
 	simStackTopVar    = simStackTop
 )
 
-func simNewProcess(handler simHandler, node bool, socketTrap uintptr, stallOdds uint64) *simProcess {
-	return &simProcess{handler: handler, node: node, socketTrap: socketTrap, stallOdds: stallOdds}
+func simNewProcess(handler simHandler, node bool, socketTrap uintptr, stallOdds uint64, holderGap int64) *simProcess {
+	p := &simProcess{handler: handler, node: node, socketTrap: socketTrap, stallOdds: stallOdds}
+	if holderGap != 0 {
+		p.holders = simHolderState{gap: holderGap, startedAt: getg().bubble.now}
+	}
+	return p
 }
 
 // simEnter moves the caller into a node's process, or makes p the process of the bubble's clients.

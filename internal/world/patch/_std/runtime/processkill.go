@@ -154,6 +154,8 @@ type simLock struct {
 
 type simUnlocker interface{ Unlock() }
 
+func (l *simLock) address() unsafe.Pointer { return (*iface)(unsafe.Pointer(&l.lock)).data }
+
 // simBeginLock reports whether the caller must call simEndLock after it has tried to lock.
 //
 //go:linkname simBeginLock
@@ -166,6 +168,9 @@ func simBeginLock() bool {
 	if p.stallOdds != 0 && instantRandom(gp, false)%p.stallOdds == 0 {
 		simStall(p, gp)
 	}
+	if p.holders.gap != 0 && simHoldsLock(gp) {
+		simDelayHolder(p, gp, simBeforeInnerLock)
+	}
 	if p.node && p.count(simLockCost) && !simHoldsLock(gp) {
 		p.loop.pause(gp.bubble.now)
 	}
@@ -174,22 +179,26 @@ func simBeginLock() bool {
 }
 
 // simStall delays a goroutine by 8 µs to 16 ms, as a busy machine might. Otherwise no timer could
-// fire between two steps of a computation. Goroutines that hold a lock are spared, so that a stall
-// never makes a kill land in a critical section. Only a few delays follow each other without a wait in
-// between, so that a long computation stays short.
+// fire between two steps of a computation. Goroutines that hold a lock are left to simDelayHolder.
 func simStall(p *simProcess, gp *g) {
-	const maxInARow = 16
-	if gp.bubble.now != p.stalledUntil {
-		p.stalls = 0
-	}
-	if p.stalls >= maxInARow || simHoldsLock(gp) {
+	if simHoldsLock(gp) || !simMayStall(p, gp.bubble.now) {
 		return
 	}
 	random := instantRandom(gp, false)
 	least := int64(1) << (13 + random%11)
-	p.stalls++
 	timeSleep(least + int64(random>>32)%least)
 	p.stalledUntil = gp.bubble.now
+}
+
+// simMayStall counts a delay, and reports whether it may happen. Only a few delays follow each other
+// without a wait in between, so that a long computation stays short.
+func simMayStall(p *simProcess, now int64) bool {
+	const maxInARow = 16
+	if now != p.stalledUntil {
+		p.stalls = 0
+	}
+	p.stalls++
+	return p.stalls <= maxInARow
 }
 
 func simHoldsLock(gp *g) bool {
@@ -214,7 +223,11 @@ func simEndLock(lock simUnlocker, acquired bool) {
 	}
 	gp.unhooked, gp.locking = false, false
 	if acquired {
-		gp.bubble.held = append(gp.bubble.held, simLock{lock, simCurrent(), gp.goid})
+		p := simCurrent()
+		gp.bubble.held = append(gp.bubble.held, simLock{lock, p, gp.goid})
+		if p != nil {
+			simDelayHolder(p, gp, simAfterLock)
+		}
 	}
 }
 
@@ -228,7 +241,7 @@ func simUnlock(address unsafe.Pointer) {
 	}
 	held, found := getg().bubble.held, -1
 	for i := len(held) - 1; i >= 0; i-- {
-		if (*iface)(unsafe.Pointer(&held[i].lock)).data == address {
+		if held[i].address() == address {
 			found = i
 			if held[i].process == p {
 				break
