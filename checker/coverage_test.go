@@ -28,6 +28,7 @@ func TestCoverageOfRecordedActivity(t *testing.T) {
 	type tally = map[history.Counter]int64
 	busy := tally{history.Packets: 900, history.DiskWrites: 50, history.DiskSyncs: 50}
 	simulatedFile := history.Manifest{File: "a.yaml", World: "sim", Virtual: true}
+	simulatedSystem := history.Manifest{OfSystem: true, World: "sim", Virtual: true}
 	const all = "partition,kill,pause,latency,loss,flaky,slow,clock,powerloss,slowdisk"
 	for _, test := range []struct {
 		name, family string
@@ -53,6 +54,16 @@ func TestCoverageOfRecordedActivity(t *testing.T) {
 			&history.Activity{Counts: tally{history.ClockReads: 0}}, counts.Unreachable, "its clock. Remove clock"},
 		{"a simulated Go target's data elsewhere", "powerloss", history.Manifest{World: "sim", Virtual: true},
 			&history.Activity{Counts: tally{history.DiskWrites: 0}}, counts.Unreachable, "Store data in Place.Data"},
+		{"a System's unused links", "partition", simulatedSystem,
+			&history.Activity{Counts: tally{history.Packets: 0}}, counts.Unreachable, "in Node.Peers, or set System.Faults"},
+		{"a System's bypass", "partition", history.Manifest{OfSystem: true, World: "process"},
+			&history.Activity{Counts: busy, Bypass: "n2>n1"}, counts.Unreachable, "in Node.Peers, or give each node its own address (System.World"},
+		{"a System's unused clocks", "clock", simulatedSystem,
+			&history.Activity{Counts: tally{history.ClockReads: 0}}, counts.Unreachable, "its clock. Remove clock from System.Faults."},
+		{"a System's data elsewhere", "powerloss", simulatedSystem,
+			&history.Activity{Counts: tally{history.DiskWrites: 0}}, counts.Unreachable, "Store data in files under Node.Data"},
+		{"a System's data outside a volume", "powerloss", history.Manifest{OfSystem: true, World: "docker"},
+			&history.Activity{Counts: tally{history.DiskWrites: 0}}, counts.Unreachable, "Node.Data, or mount a volume"},
 		{"only logs", "powerloss", history.Manifest{File: "a.yaml", World: "docker"},
 			&history.Activity{Counts: busy, NoData: true, OtherFiles: []string{"a.log"}}, counts.Unreachable, "except to a.log. Name the data directory in the target file, as in data:"},
 		{"a directory out of reach", "powerloss", history.Manifest{World: "process"},

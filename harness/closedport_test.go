@@ -28,10 +28,10 @@ func (peerlessCluster) Dial(_ context.Context, address string) (net.Conn, error)
 }
 
 func TestClosedPort(t *testing.T) {
-	if got := closedPort(t.Context(), peerlessCluster{}, []string{"admin", "raft"}); !strings.Contains(got, "raft port, such as n1:raft") {
+	if got := closedPort(t.Context(), peerlessCluster{}, []string{"admin", "raft"}, new(Trial).listenAdvice(false)); !strings.Contains(got, "raft port, such as n1:raft") {
 		t.Errorf("got %q", got)
 	}
-	if got := closedPort(t.Context(), peerlessCluster{}, []string{"admin"}); got != "" {
+	if got := closedPort(t.Context(), peerlessCluster{}, []string{"admin"}, new(Trial).listenAdvice(false)); got != "" {
 		t.Errorf("all ports are open, but got %q", got)
 	}
 }

@@ -54,7 +54,7 @@ func canDial(ctx context.Context, c cluster.Cluster, node cluster.Node) bool {
 
 // closedPort returns advice for a simulated cluster that has not become ready, if one of the ports is closed on all of
 // its running nodes. Each node has its own address there, so a server that only works on one machine fails that way.
-func closedPort(ctx context.Context, c cluster.Cluster, named []string) string {
+func closedPort(ctx context.Context, c cluster.Cluster, named []string, advice func(port string) string) string {
 	nodes := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return c.State(node) == cluster.Running })
 	for _, port := range append([]string{""}, named...) {
 		address := c.Address
@@ -62,8 +62,7 @@ func closedPort(ctx context.Context, c cluster.Cluster, named []string) string {
 			address = func(node cluster.Node) string { return c.PortAddress(node, port) }
 		}
 		if len(nodes) > 0 && !slices.ContainsFunc(nodes, func(node cluster.Node) bool { return listens(ctx, c, address(node)) }) {
-			return fmt.Sprintf("; no node accepts TCP connections on its %s port, such as %s: if the server listens only on 127.0.0.1, "+
-				"make it use the whole address that it is given, or run it in the process world", cmp.Or(port, "main"), address(nodes[0]))
+			return fmt.Sprintf("; no node accepts TCP connections on its %s port, such as %s: %s", cmp.Or(port, "main"), address(nodes[0]), advice(port))
 		}
 	}
 	return ""

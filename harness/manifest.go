@@ -28,6 +28,7 @@ func (r *run) writeManifest() error {
 		Replayed: replayed, Test: call.Name, TestFlags: call.Flags, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
 	}
 	settings.Copy(&r.manifest, *r.Trial)
+	r.manifest.OfSystem = caller.ArgsOf(r.Trial).OfSystem
 	r.manifest.Source = project.Source{Target: project.Describe(r.Target.File), Workload: project.Describe(r.WorkloadFile), Test: call.Test}
 	r.manifest.Request, r.manifest.RecordedAnomaly = r.request(), r.replayedAnomaly()
 	return errors.Join(history.WriteManifest(r.Dir, r.manifest), r.writePlan())

@@ -184,7 +184,7 @@ func (r *run) warmUp(ctx context.Context) error {
 			counts.All(), counts.Failed, counts.Unknown, counts.Example, calibration.Timeout())
 	}
 	if only := r.load.OnlyServer(); only != "" {
-		r.tell("only %s answers requests; if only the leader serves, set leader-only: true (Target.LeaderOnly)", only)
+		r.tell("only %s answers requests; if only the leader serves, set %s", only, r.leaderOnlySetting())
 	}
 	calibration.Finish(r.Concurrency - r.observerCount())
 	timeout, rate := calibration.Timeout(), calibration.Rate()

@@ -28,6 +28,7 @@ type programs struct {
 	redactor *evidence.Redactor
 	place    atomic.Pointer[cluster.Place] // of the node that was last started
 	traced   atomic.Bool                   // whether a node is an executable or an image in the simulation
+	embedded atomic.Bool                   // whether a node is a Program.Main
 
 	mu         sync.Mutex
 	byNode     map[cluster.Node]placedProgram // of the nodes whose programs are Go packages
@@ -51,6 +52,9 @@ func (p *programs) program(place cluster.Place) (program cluster.Program) {
 	p.place.Store(&place)
 	if p.trial.isVirtual() && nodekind.Of(program) == nodekind.Traced {
 		p.traced.Store(true)
+	}
+	if nodekind.Of(program) == nodekind.Main {
+		p.embedded.Store(true)
 	}
 	p.note(place, program)
 	p.noteSoftware(program)

@@ -140,6 +140,7 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 		left = r.members.Close()
 	}()
 	s := starter{trial: r.Trial, files: r.files, members: r.members, guard: r.guard, watch: r.watch, clients: r.clients, waiting: waiting, traced: r.programs.traced.Load}
+	s.embedded = r.programs.embedded.Load
 	err = s.start(ctx)
 	if !r.isVirtual() { // Before the load, because it reads the executables, and also if the start has failed.
 		err = cmp.Or(err, r.recordSoftware())

@@ -29,6 +29,8 @@ type starter struct {
 	waiting *startWait
 	traced  func() bool   // whether the simulation traces the nodes, which makes each check expensive
 	took    time.Duration // until the cluster served
+
+	embedded func() bool // whether a node is a Program.Main
 }
 
 // start brings up every node, waits until the target serves, and prepares it.
@@ -100,7 +102,7 @@ func (s *starter) startError(starting context.Context, err error) error {
 	if problem := s.ports.stop(); problem != "" && errors.Is(err, errNotReady) {
 		err = fmt.Errorf("%s: %w", problem, err)
 	} else if errors.Is(err, errNotReady) && s.trial.isVirtual() {
-		err = fmt.Errorf("%w%s", err, closedPort(context.WithoutCancel(starting), s.members, s.trial.Target.Ports))
+		err = fmt.Errorf("%w%s", err, closedPort(context.WithoutCancel(starting), s.members, s.trial.Target.Ports, s.trial.listenAdvice(s.embedded())))
 	}
 	logs := filepath.Join(s.trial.Dir, history.LogsDir)
 	clientLogs, _ := filepath.Glob(filepath.Join(logs, "client-*.log"))

@@ -93,6 +93,8 @@ type Manifest struct {
 	Source project.Source `json:"source,omitzero"`
 	// Test is the name of the Go test that ran the trial; empty for a command's run.
 	Test string `json:"test,omitempty"`
+	// OfSystem means that the target is a rashomontest.System, so advice names the fields of that.
+	OfSystem bool `json:"of_system,omitempty"`
 	// TestFlags are the test's own flags and arguments, which a replay needs too.
 	TestFlags []string `json:"test_flags,omitempty"`
 	// Command repeats the run.

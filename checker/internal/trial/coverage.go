@@ -126,7 +126,7 @@ func (f *familyCoverage) add(e history.Event) {
 func (f *familyCoverage) conclude() {
 	f.Faults = len(f.injects)
 	if f.refusal != "" {
-		f.unreachable(f.refusal, "Run native 64-bit programs that the harness may trace, or remove clock from the nemesis.")
+		f.unreachable(f.refusal, "Run native 64-bit programs that the harness may trace, or remove clock from "+faultsSetting(f.run.Manifest)+".")
 		return
 	}
 	if f.Faults == 0 {

@@ -93,14 +93,19 @@ func (r *removal) String() string {
 	return fmt.Sprintf("During %s on the leader (longest: %s), no other node became leader", sentence.Several(r.faults, noun), sentence.Seconds(r.longest))
 }
 
-const declareNoFailover = "If the system has no failover, set failover: false (Target.NoFailover)."
+func noFailoverAdvice(m history.Manifest) string {
+	if m.OfSystem {
+		return "If the system has no failover, set System.NoFailover."
+	}
+	return "If the system has no failover, set failover: false (Target.NoFailover)."
+}
 
 // UntestedFailover returns why a run is inconclusive if the harness chose its timing, and no fault of
 // a family lasted until a failover or until the wait for one reached its limit. Otherwise it returns "".
 func UntestedFailover(run *history.Run, s statistics.Statistics) string {
 	for _, r := range withoutFailover(run, s.LeaderChanges) {
 		if r.decisive(run) {
-			return fmt.Sprintf("%s, and the schedule did not wait for one, so failover was not tested. Run it again, with fewer kinds of faults. %s", r, declareNoFailover)
+			return fmt.Sprintf("%s, and the schedule did not wait for one, so failover was not tested. Run it again, with fewer kinds of faults. %s", r, noFailoverAdvice(run.Manifest))
 		}
 	}
 	return ""
@@ -143,7 +148,7 @@ func shortFaults(run *history.Run, s statistics.Statistics) (warnings []string) 
 			r.family = ""
 		}
 		if r.limit != "" {
-			warnings = append(warnings, fmt.Sprintf("%s, so failover was not tested: %s. %s", r, r.limit, declareNoFailover))
+			warnings = append(warnings, fmt.Sprintf("%s, so failover was not tested: %s. %s", r, r.limit, noFailoverAdvice(run.Manifest)))
 			continue
 		}
 		warnings = append(warnings, fmt.Sprintf("%s. If this system elects leaders, the faults were too short: a failover needs a run without fixed timing, or a longer one with an interval of %v (--interval, Schedule.Interval).",

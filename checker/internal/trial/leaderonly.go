@@ -30,5 +30,9 @@ func leaderOnlyAdvice(run *history.Run) string {
 	if only == "" || len(asked) < 2 {
 		return ""
 	}
-	return fmt.Sprintf("Only %s answered even before the faults; if only the leader serves, set leader-only: true (Target.LeaderOnly).", only)
+	setting := "leader-only: true (Target.LeaderOnly)"
+	if run.Manifest.OfSystem {
+		setting = "System.LeaderOnly"
+	}
+	return fmt.Sprintf("Only %s answered even before the faults; if only the leader serves, set %s.", only, setting)
 }

@@ -33,7 +33,7 @@ func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warni
 				required = f.misconfigured && f.total.Bypass != ""
 			}
 		case f.Reach == counts.NotInjected && f.unsupported && asked[f.Name].Named && !slices.Contains(defaultFamilies, f.Name):
-			reason = fmt.Sprintf("No %s fault can be injected: %s. Fix that, or remove %[1]s from the nemesis.", f.Name, strings.TrimSuffix(f.Detail, "."))
+			reason = fmt.Sprintf("No %s fault can be injected: %s. Fix that, or remove %[1]s from %[3]s.", f.Name, strings.TrimSuffix(f.Detail, "."), faultsSetting(run.Manifest))
 			required = true
 		default:
 			continue
@@ -53,9 +53,17 @@ var defaultFamilies = []string{"partition", "kill", "pause"}
 
 const syncAdvice = "Configure the system to sync, or use powerloss to see what it loses."
 
+// faultsSetting names the place where the user chooses the faults.
+func faultsSetting(m history.Manifest) string {
+	if m.OfSystem {
+		return "System.Faults"
+	}
+	return "the nemesis"
+}
+
 func clockAdvice(m history.Manifest) string {
-	if m.File != "" {
-		return "Remove clock from the nemesis."
+	if m.File != "" || m.OfSystem {
+		return "Remove clock from " + faultsSetting(m) + "."
 	}
 	return "In Program.Run, read the time of day from Env.Now instead of time.Now, or remove clock from the nemesis."
 }
@@ -63,7 +71,11 @@ func clockAdvice(m history.Manifest) string {
 func peerAdvice(m history.Manifest) string {
 	switch {
 	case cluster.Contained(m.World), m.World == "netns":
-		return "Make the nodes communicate with each other directly over IPv4, or remove network faults from the nemesis."
+		return "Make the nodes communicate with each other directly over IPv4, or remove network faults from " + faultsSetting(m) + "."
+	case m.OfSystem && m.Virtual:
+		return "Make the nodes send their messages over connections to the addresses in Node.Peers, or set System.Faults to faults that need no network."
+	case m.OfSystem:
+		return "Make nodes dial and advertise only the addresses in Node.Peers, or give each node its own address (System.World = netns.World())."
 	case m.Virtual && m.File != "":
 		return "Make the nodes communicate with each other at {{.Peers.NODE}}, or remove network faults from the nemesis."
 	case m.Virtual:
@@ -78,12 +90,19 @@ func clientAdvice(m history.Manifest) string {
 	if m.File != "" {
 		return "Connect clients to {{.Address}} or {{.Ports.NAME}}, or to the address in the open request."
 	}
+	if m.OfSystem {
+		return "Connect clients to the address that System.Dial receives."
+	}
 	return "Connect clients to the addresses of the Cluster that Target.Open receives."
 }
 
 func diskAdvice(m history.Manifest) string {
 	const inMemory = "; for an in-memory system, use kill."
 	switch {
+	case m.OfSystem && cluster.Contained(m.World):
+		return "Store data in Node.Data, or mount a volume at the data directory" + inMemory
+	case m.OfSystem:
+		return "Store data in files under Node.Data" + inMemory
 	case m.Virtual && m.File == "":
 		return "Store data in Place.Data (in Program.Run, through Env.Disk instead of package os)" + inMemory
 	case cluster.Contained(m.World) && m.File != "":

@@ -7,7 +7,7 @@ var sharedGlobals = regexp.MustCompile(`(?i)flag redefined|multiple registration
 	`reuse of exported var|called twice|already registered|address already in use|cannot assign requested address`)
 
 // sharedGlobalsAdvice follows the exit status of a Program.Main whose log matches sharedGlobals.
-const sharedGlobalsAdvice = " (possibly because all nodes and starts of a simulated Program.Main share their globals; Program.Package gives each its own process)"
+const sharedGlobalsAdvice = " (possibly because all nodes and starts of a simulated Main share their globals; a Package gives each its own process)"
 
 // recentBytes is how much of a log's end is searched for sharedGlobals. A panic's traceback follows its message.
 const recentBytes = 8 << 10

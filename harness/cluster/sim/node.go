@@ -124,9 +124,9 @@ func (n *node) program() (cluster.Program, error) {
 	case isFunction && (program.Init.HasCommand() || n.machine == nil && kind == nodekind.Run && !program.Init.IsZero()):
 		err = errors.New("in a simulation, Init.Args do not apply to a Go function, and Init.Files do not apply to Program.Run")
 	case program.SimulatedMemory != 0 && (program.SimulatedMemory < leastLimit || isFunction):
-		err = errors.New("Program.SimulatedMemory must be at least 16 MiB, and does not apply to a Go function")
+		err = errors.New("SimulatedMemory must be at least 16 MiB, and does not apply to a Go function")
 	case program.SimulatedDisk != 0 && (program.SimulatedDisk < leastLimit || kind == nodekind.Run):
-		err = errors.New("Program.SimulatedDisk must be at least 16 MiB, and does not apply to Program.Run")
+		err = errors.New("SimulatedDisk must be at least 16 MiB, and does not apply to Program.Run")
 	}
 	return program, err
 }

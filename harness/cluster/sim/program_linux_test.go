@@ -312,7 +312,7 @@ func TestMainSuspectsSharedGlobals(t *testing.T) {
 		mux.Handle("/", http.NotFoundHandler())
 		select {}
 	}, func(t *testing.T, c *mainCluster) {
-		if len(c.exits) != 1 || !strings.Contains(c.exits[0], "Program.Package") {
+		if len(c.exits) != 1 || !strings.Contains(c.exits[0], "a Package gives") {
 			t.Errorf("exits %q", c.exits)
 		}
 		c.exits = nil

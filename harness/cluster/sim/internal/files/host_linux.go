@@ -214,9 +214,9 @@ func callReal(c *syscalls.Call) (uintptr, error) {
 			return result(unix.FcntlInt(uintptr(fd), command, 0))
 		}
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_SYNCFS:
-		return 0, syscalls.Escape("synced a file that was opened before the simulation; open files in Program.Main, under Place.Data or Node.Data")
+		return 0, syscalls.Escape("synced a file that was opened before the simulation; open files in Main, under Place.Data or Node.Data")
 	}
 	return 0, errRealDescriptor
 }
 
-const errRealDescriptor = syscalls.Escape("used a file that was opened before the simulation for more than reading and writing; open files in Program.Main, under Place.Data or Node.Data")
+const errRealDescriptor = syscalls.Escape("used a file that was opened before the simulation for more than reading and writing; open files in Main, under Place.Data or Node.Data")

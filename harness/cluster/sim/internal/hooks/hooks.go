@@ -81,7 +81,7 @@ func Available() error {
 	case newProcess == nil:
 		return ErrUnpatched
 	case race:
-		return errors.New("Program.Main cannot be simulated with the race detector; leave out -race")
+		return errors.New("a Main function cannot be simulated with the race detector; leave out -race")
 	case !redirected():
 		return errors.New("the simulation cannot intercept golang.org/x/sys/unix, because this machine forbids changing a program's code")
 	}
