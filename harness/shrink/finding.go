@@ -132,5 +132,9 @@ func SizeOf(run *history.Run) Size {
 
 // String returns a text such as "3 faults, 41 operations, 5 nodes".
 func (s Size) String() string {
-	return plural.Count(s.Faults, "fault") + ", " + plural.Count(s.Operations, "operation") + ", " + plural.Count(s.Nodes, "node")
+	work := plural.Count(s.Operations, "operation") + ", "
+	if s.Operations == 0 { // as with drivers, whose runs are not shrunk
+		work = ""
+	}
+	return plural.Count(s.Faults, "fault") + ", " + work + plural.Count(s.Nodes, "node")
 }
