@@ -32,8 +32,8 @@ func Propose(compose string) (target []byte, notes []string, err error) {
 	if len(from.Services) == 0 {
 		return nil, nil, fmt.Errorf("%s defines no services, or only services with profiles that are not enabled", compose)
 	}
-	if images := suiteImages(from, compose); len(images) > 0 && len(suiteNodes(from, images)) > 0 {
-		c := Config{File: filepath.Base(compose), Nodes: suiteNodes(from, images), Serves: func(int) bool { return false }}
+	if testers := suiteServices(from, compose); len(testers) > 0 && len(suiteNodes(from, testers)) > 0 {
+		c := Config{File: filepath.Base(compose), Nodes: suiteNodes(from, testers), Serves: func(int) bool { return false }}
 		p := newProject(from, c)
 		return p.suiteProposal(c), p.proposalNotes(compose), nil
 	}

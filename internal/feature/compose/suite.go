@@ -17,9 +17,9 @@ import (
 // suiteDir is where an Antithesis suite keeps its programs.
 const suiteDir = "/opt/antithesis"
 
-// suiteImages returns the names of the images that appear to hold the test commands of an Antithesis suite. Images are
+// suiteServices returns the services that appear to hold the test commands of an Antithesis suite. Images are
 // not inspected, because they may not have been built yet.
-func suiteImages(project *types.Project, file string) (images []string) {
+func suiteServices(project *types.Project, file string) (testers []string) {
 	for _, name := range project.ServiceNames() {
 		service := project.Services[name]
 		texts := slices.Concat(service.Entrypoint, service.Command, []string{buildStage(service.Build)},
@@ -27,10 +27,10 @@ func suiteImages(project *types.Project, file string) (images []string) {
 		mentions := slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, suiteDir) })
 		named := hasWord(filepath.Dir(file), "antithesis") && hasWord(name, "workload", "client", "driver", "tester", "template")
 		if mentions || named {
-			images = append(images, cmp.Or(service.Image, name))
+			testers = append(testers, name)
 		}
 	}
-	return images
+	return testers
 }
 
 // buildStage returns the instructions of the stage of a Dockerfile that a service builds, or "".
@@ -62,15 +62,20 @@ func buildStage(build *types.BuildConfig) string {
 	return stage.String()
 }
 
-// suiteNodes returns the services that a suite tests: all that neither run its commands nor end. If commands
-// are in all images, they are in the nodes.
-func suiteNodes(project *types.Project, images []string) []string {
-	lasting := xslices.Filter(project.ServiceNames(), func(name string) bool { return !isJob(project, name) })
-	nodes := xslices.Filter(lasting, func(name string) bool {
-		return !slices.Contains(images, cmp.Or(project.Services[name].Image, name)) && !hasWord(name, "checker", "health", "healthcheck")
-	})
-	if len(nodes) == 0 {
-		nodes = lasting
+// suiteNodes returns the services that a suite tests: those that do not end, and have another image than the testers. If
+// there are none, one image has all programs, or the commands even run in the nodes.
+func suiteNodes(project *types.Project, testers []string) []string {
+	imageOf := func(name string) string { return cmp.Or(project.Services[name].Image, name) }
+	nodes := xslices.Filter(project.ServiceNames(), func(name string) bool { return !isJob(project, name) })
+	for _, isTester := range []func(name string) bool{
+		func(name string) bool {
+			return slices.Contains(testers, name) || hasWord(name, "checker", "health", "healthcheck")
+		},
+		func(name string) bool { return slices.Contains(xslices.Map(testers, imageOf), imageOf(name)) },
+	} {
+		if others := slices.DeleteFunc(slices.Clone(nodes), isTester); len(others) > 0 {
+			nodes = others
+		}
 	}
 	return nodes[:min(len(nodes), cluster.MaxNodes)]
 }
