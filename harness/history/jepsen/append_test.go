@@ -1,6 +1,7 @@
 package jepsen
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,7 +10,6 @@ import (
 	"github.com/anishathalye/porcupine"
 	"pgregory.net/rapid"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -27,6 +27,9 @@ var textModel = porcupine.Model{
 		}
 	},
 }
+
+// CheckRegisters is set by the external tests, because package checker imports this one.
+var CheckRegisters func(context.Context, history.History) (valid bool, unknown error)
 
 // Reading appends as compare-and-sets and writes never changes the verdict.
 // Half of the histories are linearizable by construction: each operation takes
@@ -57,12 +60,12 @@ func TestResolveAppendsAgreesWithPorcupine(t *testing.T) {
 			return
 		}
 		judged++
-		result := checker.Check(t.Context(), &history.Run{History: made.History}, checker.Register, checker.Options{})
-		if result.Verdict == checker.Invalid {
+		valid, unknown := CheckRegisters(t.Context(), made.History)
+		if !valid {
 			invalid++
 		}
-		if (result.Verdict == checker.Valid) != want || result.Verdict == checker.Unknown {
-			t.Fatalf("Porcupine says %v of the strings, and the registers are %s %s\n%v", want, result.Verdict, result.Reason, made.History.Operations)
+		if valid != want || unknown != nil {
+			t.Fatalf("Porcupine says %v of the strings, and the checker %v (%v) of the registers\n%v", want, valid, unknown, made.History.Operations)
 		}
 	})
 	t.Logf("%d judged, %d of them invalid, %d refused", judged, invalid, refused)
