@@ -28,7 +28,9 @@ const defaultFixCheckLimit = 5 * time.Minute
 
 // open opens a failed run for a command.
 func (c Command) open(command *cobra.Command, dir string, name anomaly.Name) (*failedrun.Run, error) {
-	return failedrun.Open(command.Context(), dir, failedrun.Options{Anomaly: name, Catalog: c.catalog(), Report: reports.Write, Progress: command.ErrOrStderr()})
+	return failedrun.Open(command.Context(), dir, failedrun.Options{
+		Anomaly: name, Catalog: c.catalog(), Report: reports.Write, Progress: command.ErrOrStderr(), UseAllTime: command.Flags().Changed("confirm-for"),
+	})
 }
 
 // openReplayed opens the run that a trial replays, if any. Unchanged reports whether the trial changes at most its target.

@@ -35,9 +35,11 @@ func (c Command) shrinkCommand() *cobra.Command {
 		Long: `Searches for the smallest run that still shows the same anomaly. It replays the run
 many times with fewer, shorter and milder faults, and with fewer operations, clients
 and nodes. It uses the whole time limit unless it gets down to one fault and two
-operations. The limit includes up to ten final replays, which show how reliably the
-result fails. In the simulation, it then counts how often the result fails with other
-seeds. That takes half as long, or longer if few fail, and at most two minutes.
+operations. Up to ten final replays show how reliably the result fails. In the
+simulation, it then traces the result, and counts how often that fails with other seeds.
+
+--for limits all of these steps, and gives half of the time to the search of a simulated
+run. It does not count builds, and never stops the first replay.
 
 The result is a new run directory with a report; replay it with
 "NAME run --replay DIR". Ctrl-C stops the search and keeps the smallest run so far.
@@ -53,7 +55,7 @@ The exit code is 0 if the violation was reproduced and 2 if it was not.`,
 	command.Long = c.example(command.Long)
 	flags := command.Flags()
 	flags.StringVar((*string)(&s.anomaly), "anomaly", "", "`name` of the anomaly to keep, such as \"stale read\" (default: the first unexpected one, or else the first)")
-	flags.Var(timespan.NewFlag(&s.limit, 0), "for", "time limit of the search and the final replays (default: 1m in the simulation, otherwise 20 times the run's length)")
+	flags.Var(timespan.NewFlag(&s.limit, 0), "for", "time limit (default: a search of 1m in the simulation, otherwise of 20 times the run's length)")
 	flags.BoolVar(&s.test, "test", false, "also write a Go test that fails while the violation occurs")
 	printsSummary(command, "the shrunk run")
 	return command
@@ -74,7 +76,11 @@ func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 	if err != nil {
 		return err
 	}
-	shrunk, err := failed.Shrink(s.limit, "runs")
+	shrinking := failed.Shrink
+	if s.limit > 0 {
+		shrinking = failed.ShrinkWithin
+	}
+	shrunk, err := shrinking(s.limit, "runs")
 	interrupted := command.Context().Err() != nil
 	switch {
 	case errors.Is(err, failedrun.ErrUnknownTarget):
@@ -137,5 +143,5 @@ func shrinkAdvice(result shrink.Result) string {
 	if !result.TimedOut || result.From != result.To {
 		return ""
 	}
-	return fmt.Sprintf("No smaller failing run was found within %v. Allow more time with --for.\n", result.Limit)
+	return fmt.Sprintf("No smaller failing run was found in a search of %v. Allow more time with --for.\n", result.Limit)
 }

@@ -63,7 +63,7 @@ func TestGeneratedTestFindsTheTargetFileInItsModule(t *testing.T) {
 func TestShrinkingAdvises(t *testing.T) {
 	large, small := shrink.Size{Faults: 1}, shrink.Size{}
 	late := shrink.Result{From: large, To: large, Limit: time.Minute, TimedOut: true}
-	if got := shrinkAdvice(late); got != "No smaller failing run was found within 1m0s. Allow more time with --for.\n" {
+	if got := shrinkAdvice(late); got != "No smaller failing run was found in a search of 1m0s. Allow more time with --for.\n" {
 		t.Errorf("%q", got)
 	}
 	late.To = small

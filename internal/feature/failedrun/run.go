@@ -32,6 +32,8 @@ type Options struct {
 	// Report writes a run's report again after a step has added to it.
 	Report   func(dir string) error
 	Progress io.Writer
+	// UseAllTime lets the check of a fix go on until its limit, even if no number of passes could confirm the fix.
+	UseAllTime bool
 }
 
 // A Run is a run directory with a violation, or a failure that a test has saved.
@@ -189,8 +191,40 @@ type Shrunk struct {
 }
 
 // Shrink saves the smallest run that shows the same violation in a new directory in parent, with its evidence and the
-// counts of its similar runs. The limit and the errors are those of [shrink.Finding.Shrink].
-func (r *Run) Shrink(limit time.Duration, parent string) (shrunk Shrunk, err error) {
+// counts of its similar runs. The limit and the errors are those of [shrink.Finding.Shrink], so the evidence takes further time.
+func (r *Run) Shrink(limit time.Duration, parent string) (Shrunk, error) {
+	return r.shrink(r.ctx, limit, parent, func(small *Run, searched time.Duration) error {
+		small.Warn("trace", small.Trace())
+		return small.Count(searched/2, fixcheck.MaxCountTime)
+	})
+}
+
+// ShrinkWithin is like [Run.Shrink], but the limit includes the evidence. It begins when the run's worker has been built.
+func (r *Run) ShrinkWithin(limit time.Duration, parent string) (Shrunk, error) {
+	if _, err := r.Finding(); err != nil || !r.Manifest.Virtual {
+		return r.Shrink(limit, parent)
+	}
+	if err := r.Build(); err != nil {
+		return Shrunk{}, err
+	}
+	end := time.Now().Add(limit)
+	bounded, cancel := context.WithDeadline(r.ctx, end)
+	defer cancel()
+	return r.shrink(bounded, limit/2, parent, func(small *Run, _ time.Duration) error {
+		err := small.Count(time.Until(end)/4, time.Until(end)/2)
+		small.Warn("trace", small.Trace())
+		if err == nil && !small.Similar.Sufficient() {
+			err = small.Count(0, time.Until(end))
+		}
+		if bounded.Err() != nil { // Whatever was cut short is missing from the result.
+			return nil
+		}
+		return err
+	})
+}
+
+// shrink searches for as long as the limit. If the run is simulated, it then passes the result to examine, for which ctx applies.
+func (r *Run) shrink(ctx context.Context, limit time.Duration, parent string, examine func(small *Run, searched time.Duration) error) (shrunk Shrunk, err error) {
 	finding, err := r.Finding()
 	if err == nil {
 		shrunk.Anomaly, err = finding.Violation.Anomaly, r.Build()
@@ -202,15 +236,14 @@ func (r *Run) Shrink(limit time.Duration, parent string) (shrunk Shrunk, err err
 	if err != nil {
 		return shrunk, err
 	}
-	small, err := Open(r.ctx, shrunk.Run.Dir, r.options)
+	small, err := Open(ctx, shrunk.Run.Dir, r.options)
 	if err != nil {
 		return shrunk, err
 	}
 	defer small.Close()
-	if r.Manifest.Virtual && r.ctx.Err() == nil { // in real time, the final replays of the search are the counts
+	if r.Manifest.Virtual && ctx.Err() == nil { // in real time, the final replays of the search are the counts
 		small.Similar.Trial = r.Similar.Trial
-		small.Warn("trace", small.Trace())
-		err = errors.Join(small.Count(shrunk.Limit/2, fixcheck.MaxCountTime), small.report())
+		err = errors.Join(examine(small, shrunk.Limit), small.report())
 	}
 	shrunk.Similar = small.Similar
 	return shrunk, err

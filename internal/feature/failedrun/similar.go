@@ -88,9 +88,10 @@ func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fi
 	}
 	return fixcheck.Runner{
 		Parallel: replayers.parallel, Virtual: replayers.virtual, OnlyRedrawn: r.Manifest.Version == 0, Show: replayers.progress.Show,
-		Run:      func(redrawn bool, seed uint64) fixcheck.Outcome { return run(r.similar(replay, redrawn, seed)) },
-		Control:  func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed)) },
-		Promised: fixcheck.Promised(r.Dir),
+		UseAllTime: r.options.UseAllTime,
+		Run:        func(redrawn bool, seed uint64) fixcheck.Outcome { return run(r.similar(replay, redrawn, seed)) },
+		Control:    func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed)) },
+		Promised:   fixcheck.Promised(r.Dir),
 		Whole: func(seed uint64) fixcheck.Outcome {
 			return fixcheck.WithFullLoad(r.Dir, func(dir string) fixcheck.Outcome {
 				return run(checkedLike(replay, spec.Trial{Replay: dir, Target: replay.Target, Seed: seed}))

@@ -73,6 +73,8 @@ type Runner struct {
 	Promised []string
 	// OnlyRedrawn is for a failure of which only the seed was saved.
 	OnlyRedrawn bool
+	// UseAllTime lets a check that cannot confirm the fix look for a failure until its limit.
+	UseAllTime bool
 	// Show, if not nil, displays a status until hide is called.
 	Show func(status func() string) (hide func())
 }
@@ -155,7 +157,7 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 		most = 2 * usualRuns
 	case check.Uncounted:
 		most = realTimeRuns
-	case !check.Before.ConfirmedBy(most): // no number of passes would do, but a failure still decides
+	case !check.Before.ConfirmedBy(most) && !r.UseAllTime: // no number of passes would do, but a failure still decides
 		most = min(most, max(check.Before.Runs, usualRuns))
 	}
 	check.planned = check.Before.passesNeeded(most)

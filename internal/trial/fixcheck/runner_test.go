@@ -78,6 +78,16 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+func TestACheckThatCannotConfirmMayUseAllTime(t *testing.T) {
+	for useAll, want := range map[bool]string{false: "0 of 50 now, which may be chance", true: "it is not fixed"} {
+		runner, _ := scripted(func(_ bool, seed uint64) bool { return seed == 70 })
+		runner.UseAllTime = useAll
+		if check := runner.Check(t.Context(), Record{Replayed: Tally{1, 50}}, MaxRuns, time.Hour); !strings.Contains(check.String(), want) {
+			t.Errorf("UseAllTime is %v: got %q, want %q", useAll, check, want)
+		}
+	}
+}
+
 func TestAFixNeedsEvidence(t *testing.T) {
 	outcome := func(shrunk bool, unchecked string) Outcome {
 		result := checker.Result{Verdict: checker.Valid, AsClaimed: checker.AsClaimed}
