@@ -67,6 +67,7 @@
 //	Log       append, read log                 polynomial   entries that were read or missed
 //	AtomicCommit  commit, decisions            polynomial   transactions × participants
 //	Transactions  txn, on lists, registers     polynomial   elements that were read
+//	KV, Watch, Lease  see their comments
 //	ModelOf   any of Porcupine's               search,      exponential at worst
 //	                                           porcupine
 //

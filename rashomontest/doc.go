@@ -18,7 +18,8 @@
 //	}
 //
 // A [System] says how to start a node, and a [Client] how to talk to one. [Run] runs one trial: one cluster under one
-// schedule of faults. [Hunt] runs many, each with other faults, load and cluster size, and shrinks the first that fails.
+// schedule of faults. [Hunt] runs many, each with other faults, load and cluster size. In the simulation, it also shrinks
+// the first that fails. [System.Drivers] runs a test that you already have in place of a client.
 // [Compare] runs several systems under the same faults, and shows what each one refused and got wrong. To check
 // against a Porcupine model of your own, set [System.Model] to a [Porcupine].
 //
