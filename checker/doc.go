@@ -67,7 +67,10 @@
 //	Log       append, read log                 polynomial   entries that were read or missed
 //	AtomicCommit  commit, decisions            polynomial   transactions × participants
 //	Transactions  txn, on lists, registers     polynomial   elements that were read
-//	KV, Watch, Lease  see their comments
+//	KV        get, put, delete, range, txn     polynomial   nearly n, with revisions
+//	                                           search       exponential at worst
+//	Watch     as KV, and watches               as KV
+//	Lease     grant, renew, get                polynomial
 //	ModelOf   any of Porcupine's               search,      exponential at worst
 //	                                           porcupine
 //
