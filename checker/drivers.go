@@ -38,7 +38,7 @@ func checkDriven(ctx context.Context, run *history.Run, claim policy.Policy, opt
 		result.Vacuous = trial.NoFault(run)
 	}
 	if !slices.ContainsFunc(runs, func(r driverrun.Run) bool { return r.Records }) {
-		result.Caveats = counts.Caveats{{Text: "anything but the drivers' own checks, so not linearizability"}}
+		result.Caveats = counts.Caveats{{Text: "only the drivers' own checks were applied, not linearizability"}}
 	}
 	result.addCoverage(rest, broken)
 	result.conclude(run, claim, promises)

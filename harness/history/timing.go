@@ -147,7 +147,7 @@ func (r *Run) chosenTiming() string {
 	} else if m.Derived.Rate {
 		chosen = append(chosen, fmt.Sprintf("a rate of %g operations/s", m.RatePerSecond))
 	}
-	if len(chosen) > 0 {
+	if len(chosen) > 0 && r.Manifest.Drivers != DrivenAlone {
 		sentences = append(sentences, "Chose "+strings.Join(chosen, " and ")+" from the warm-up.")
 	}
 	if r.Manifest.Derived.Focused {

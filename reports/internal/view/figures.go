@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
@@ -106,6 +107,9 @@ var figures = []figure{
 		return tally(e.Result.Statistics.Faults)
 	}},
 	{"checked", func(e Cleaned) string {
+		if e.Result.Model == driverrun.Workload {
+			return "by the drivers"
+		}
 		return fmt.Sprintf("%s with %s in %s", judgedKeys(e.Result.Keys, e.Result.Decisions), engines(e.Result), Duration(e.Result.Took))
 	}},
 	{"violations confirmed by", func(e Cleaned) string {
@@ -243,6 +247,9 @@ func Claim(e Cleaned) string {
 
 // modelPromise is what the result's model checks instead of linearizability, or "".
 func modelPromise(result checker.Result) string {
+	if result.Model == driverrun.Workload {
+		return "that the drivers' own checks pass"
+	}
 	model, _ := checker.Named(result.Model)
 	return model.Promise()
 }
@@ -364,7 +371,9 @@ func Decisions(result checker.Result) string {
 	for i, decision := range result.Decisions {
 		parts = append(parts, fmt.Sprintf("%s with %s (%s)", judgedKeys(len(decision.Keys), result.Decisions[i:i+1]), decision.Engine, decision.Why))
 	}
-	if len(parts) == 0 {
+	if result.Model == driverrun.Workload {
+		return "Only the drivers' own checks were applied."
+	} else if len(parts) == 0 {
 		return "No keys were checked."
 	}
 	return "Checked " + strings.Join(plural.Abridge(parts, limit), ", ") + "."
