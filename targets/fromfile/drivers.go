@@ -100,7 +100,7 @@ func (f *file) validateDriverPlace() error {
 	case f.project == nil:
 		return nil
 	}
-	if _, exists := f.project.Companions[d.container()]; d.Service != "" && !exists {
+	if _, exists := f.project.Services.Companions[d.container()]; d.Service != "" && !exists {
 		return fmt.Errorf("service: %q is not a service of the Compose file, or is among the nodes", d.Service)
 	} else if d.Image != "" && exists {
 		return fmt.Errorf("image: the Compose file already has a service named %s; name it under service", driversContainer)
