@@ -135,9 +135,9 @@ var All = slices.Concat([]Name{
 	OffsetWentBack, OffsetReused, AppendedTwice, Gap, PollSkipped, PollWentBack,
 	SplitDecision, DecisionReversed, ForcedCommit, NeedlessAbort, Undecided,
 }, ofKV, ofWatch, ofLease, ofIsolation, []Name{
-	NoRecovery, NoProgress, NodeCrashed, NoRestart, LogPattern, AssertionFailed, MessageStorm,
+	NoRecovery, NoProgress, NodeCrashed, NoRestart, LogPattern, AssertionFailed, CheckFailed, MessageStorm,
 	ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety,
-	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, MembersDiffer, CheckFailed,
+	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, MembersDiffer,
 })
 
 var ofIsolation = []Name{
