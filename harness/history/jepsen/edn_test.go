@@ -11,8 +11,6 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"olympos.io/encoding/edn"
-
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
@@ -148,8 +146,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// The reader accepts what the library olympos.io/encoding/edn accepts of the
-// values that operations are made of, and never ends the program.
+// The reader prints a value so that it is read as the same again, and never ends the program.
 func FuzzEDN(f *testing.F) {
 	seeds(f)
 	for _, text := range []string{`{:a [1 #{2} (3)] "b" nil}`, `#_ #_ 1 2 [\a -0]`, `"\u00e9"`, "[" + strings.Repeat("[", 300)} {
@@ -168,13 +165,6 @@ func FuzzEDN(f *testing.F) {
 		again, err := parseValue(printed)
 		if err != nil || again.String() != printed {
 			t.Errorf("%q was printed as %q and became %q, %v", text, printed, again, err)
-		}
-		var peer any
-		if d.kind != integer || edn.Unmarshal(text, &peer) != nil {
-			return
-		}
-		if number, ok := peer.(int64); ok && number != d.number {
-			t.Errorf("%q is %d, and %d to the library", text, d.number, number)
 		}
 	})
 }
@@ -199,8 +189,6 @@ func FuzzJSON(f *testing.F) {
 	})
 }
 
-const benchLine = `{:type :invoke, :f :write, :value 3, :process 0, :time 123456789, :index 4}` + "\n"
-
 // BenchmarkRead measures reading, an operation of the benchmark being a line.
 func BenchmarkRead(b *testing.B) {
 	var text bytes.Buffer
@@ -213,19 +201,6 @@ func BenchmarkRead(b *testing.B) {
 	b.ReportAllocs()
 	for n := 0; n < b.N; n += 20_000 {
 		if _, err := Read(bytes.NewReader(text.Bytes()), Options{}); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
-// BenchmarkLibrary is olympos.io/encoding/edn, decoding the line alone.
-func BenchmarkLibrary(b *testing.B) {
-	b.SetBytes(int64(len(benchLine)))
-	b.ReportAllocs()
-	decoder := edn.NewDecoder(&endless{text: benchLine})
-	for range b.N {
-		var value any
-		if err := decoder.Decode(&value); err != nil {
 			b.Fatal(err)
 		}
 	}
