@@ -13,7 +13,7 @@ func checkSuite(t *testing.T, world string, run func(p project, line string, pat
 	t.Helper()
 	p := newProject(t)
 	p.run("init antithesis/compose.yml", "Antithesis suite")
-	line := "run antithesis/faulttest.yaml --seed 1 --warmup 500ms --duration 2s --recovery 500ms --nemesis pause:for=100ms:every=500ms --world " + world
+	line := "run -v antithesis/faulttest.yaml --seed 1 --warmup 500ms --duration 2s --recovery 500ms --nemesis pause:for=100ms:every=500ms --world " + world
 	run(p, line, "PASS: the drivers' own checks", "the moon is blue", "not linearizability")
 	t.Setenv("EXPECT", "something else")
 	p.run(line, "FAIL: .*assertion failed", "the record is in the log")
