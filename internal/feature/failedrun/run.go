@@ -193,13 +193,14 @@ type Shrunk struct {
 // Shrink saves the smallest run that shows the same violation in a new directory in parent, with its evidence and the
 // counts of its similar runs. The limit and the errors are those of [shrink.Finding.Shrink], so the evidence takes further time.
 func (r *Run) Shrink(limit time.Duration, parent string) (Shrunk, error) {
-	return r.shrink(r.ctx, limit, parent, func(small *Run, searched time.Duration) error {
-		small.Warn("trace", small.Trace())
-		return small.Count(searched/2, fixcheck.MaxCountTime)
-	})
+	return r.shrink(limit, parent, func(small *Run, searched time.Duration) error { return small.Count(searched/2, fixcheck.MaxCountTime) })
 }
 
-// ShrinkWithin is like [Run.Shrink], but the limit includes the evidence. It begins when the run's worker has been built.
+// minCountTime is how long similar runs may be counted however little time is left, if too few have failed to confirm a fix.
+const minCountTime = 30 * time.Second
+
+// ShrinkWithin is like [Run.Shrink], but gives the search only half of the limit, and the evidence what remains. The time
+// begins when the run's worker has been built.
 func (r *Run) ShrinkWithin(limit time.Duration, parent string) (Shrunk, error) {
 	if _, err := r.Finding(); err != nil || !r.Manifest.Virtual {
 		return r.Shrink(limit, parent)
@@ -208,23 +209,13 @@ func (r *Run) ShrinkWithin(limit time.Duration, parent string) (Shrunk, error) {
 		return Shrunk{}, err
 	}
 	end := time.Now().Add(limit)
-	bounded, cancel := context.WithDeadline(r.ctx, end)
-	defer cancel()
-	return r.shrink(bounded, limit/2, parent, func(small *Run, _ time.Duration) error {
-		err := small.Count(time.Until(end)/4, time.Until(end)/2)
-		small.Warn("trace", small.Trace())
-		if err == nil && !small.Similar.Sufficient() {
-			err = small.Count(0, time.Until(end))
-		}
-		if bounded.Err() != nil { // Whatever was cut short is missing from the result.
-			return nil
-		}
-		return err
+	return r.shrink(limit/2, parent, func(small *Run, _ time.Duration) error {
+		return small.Count(time.Until(end)/2, max(time.Until(end), minCountTime))
 	})
 }
 
-// shrink searches for as long as the limit. If the run is simulated, it then passes the result to examine, for which ctx applies.
-func (r *Run) shrink(ctx context.Context, limit time.Duration, parent string, examine func(small *Run, searched time.Duration) error) (shrunk Shrunk, err error) {
+// shrink searches for as long as the limit. If the run is simulated, it then traces the result and passes it to count.
+func (r *Run) shrink(limit time.Duration, parent string, count func(small *Run, searched time.Duration) error) (shrunk Shrunk, err error) {
 	finding, err := r.Finding()
 	if err == nil {
 		shrunk.Anomaly, err = finding.Violation.Anomaly, r.Build()
@@ -236,14 +227,15 @@ func (r *Run) shrink(ctx context.Context, limit time.Duration, parent string, ex
 	if err != nil {
 		return shrunk, err
 	}
-	small, err := Open(ctx, shrunk.Run.Dir, r.options)
+	small, err := Open(r.ctx, shrunk.Run.Dir, r.options)
 	if err != nil {
 		return shrunk, err
 	}
 	defer small.Close()
-	if r.Manifest.Virtual && ctx.Err() == nil { // in real time, the final replays of the search are the counts
+	if r.Manifest.Virtual && r.ctx.Err() == nil { // in real time, the final replays of the search are the counts
 		small.Similar.Trial = r.Similar.Trial
-		err = errors.Join(examine(small, shrunk.Limit), small.report())
+		small.Warn("trace", small.Trace())
+		err = errors.Join(count(small, shrunk.Limit), small.report())
 	}
 	shrunk.Similar = small.Similar
 	return shrunk, err
