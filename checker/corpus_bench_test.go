@@ -1,106 +1,193 @@
 package checker
 
 import (
-	"runtime"
+	"context"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
-	"github.com/anishathalye/porcupine"
-
-	"github.com/rashomon-io/rashomon/checker/internal/corpus"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
-// corpusPatience is how long Porcupine, and we, may take for one history.
-const corpusPatience = 5 * time.Second
+// corpusPatience is how much processor time Porcupine, and we, may take for one history.
+const corpusPatience = 2 * time.Second
 
-// A rivalry is what one history took.
+// corpusHard is the time of Porcupine's above which the aims apply to a history.
+const corpusHard = time.Second
+
+// A corpusWay is a way to use the checker, with its aims.
+type corpusWay struct {
+	name    string
+	builtIn bool
+	speedup float64 // the least that is aimed at
+	memory  float64 // the greatest share of Porcupine's that is aimed at; 0 if there is no aim
+	check   func(context.Context, specimen) Verdict
+}
+
+// corpusWays are a built-in model, which also finds witnesses and statistics; Porcupine's
+// model as it is; and that model with its read-only operations and unknown outcomes
+// declared. The last two give only a verdict, as Porcupine does.
+var corpusWays = []corpusWay{
+	{name: "built-in", builtIn: true, speedup: 10, memory: 0.25, check: func(ctx context.Context, s specimen) Verdict {
+		return Check(ctx, s.run, s.builtIn, Options{}).Verdict
+	}},
+	{name: "opaque", speedup: 1, check: func(ctx context.Context, s specimen) Verdict {
+		return CheckOperations(ctx, s.Model, s.Operations, Options{Budget: Budget{Witness: -1}}).Verdict
+	}},
+	{name: "declared", speedup: 1, check: func(ctx context.Context, s specimen) Verdict {
+		options := Options{ReadOnly: s.ReadOnly, Unknown: s.Unknown, Budget: Budget{Witness: -1}}
+		return CheckOperations(ctx, s.Model, s.Operations, options).Verdict
+	}},
+}
+
+// A rivalry is what one history took, in one way.
 type rivalry struct {
-	corpus.History
-	theirs, ours time.Duration
-	said         Verdict // by Porcupine
-	found        Result
+	source
+	way          corpusWay
+	theirs, ours cost
 }
 
-// ratio is ours to theirs; if Porcupine does not decide, it is to what it had.
-func (r rivalry) ratio() float64 { return float64(r.ours) / float64(r.theirs) }
+func (r rivalry) speedup() float64 { return float64(r.theirs.time) / float64(r.ours.time) }
 
-// within: ours is at most so many times theirs, and a millisecond.
-func (r rivalry) within(times float64) bool {
-	return r.ours <= time.Duration(times*float64(r.theirs))+time.Millisecond
+func (r rivalry) memory() float64 { return float64(r.ours.bytes) / float64(max(1, r.theirs.bytes)) }
+
+func (r rivalry) decided() bool { return r.theirs.verdict != Unknown || r.ours.verdict != Unknown }
+
+func (r rivalry) hard() bool { return r.theirs.time > corpusHard }
+
+func (r rivalry) slower() bool { return r.ours.verdict == Unknown || r.speedup() < 1 }
+
+func (r rivalry) meetsAims() bool {
+	small := r.way.memory == 0 || r.memory() <= r.way.memory
+	return r.ours.verdict != Unknown && r.speedup() >= r.way.speedup && small
 }
 
-// compete lets both decide a history, in turns, and takes the best of each.
-func compete(b *testing.B, h corpus.History) rivalry {
-	r := rivalry{History: h, theirs: history.Never, ours: history.Never}
-	for began := time.Now(); r.ours == history.Never || time.Since(began) < 200*time.Millisecond; {
-		runtime.GC()
-		start := time.Now()
-		said := porcupine.CheckOperationsTimeout(h.Model, h.Operations, corpusPatience)
-		r.theirs = min(r.theirs, time.Since(start))
-		r.said = map[porcupine.CheckResult]Verdict{porcupine.Ok: Valid, porcupine.Illegal: Invalid, porcupine.Unknown: Unknown}[said]
-		runtime.GC()
-		start = time.Now()
-		r.found = CheckOperations(b.Context(), h.Model, h.Operations, Options{ReadOnly: h.ReadOnly, Unknown: h.Unknown, Budget: Budget{Time: corpusPatience, Witness: -1}})
-		r.ours = min(r.ours, time.Since(start))
+// compete lets Porcupine and each way decide a history, and requires the same verdicts.
+func compete(b *testing.B, from source) []rivalry {
+	s := from.make(b)
+	theirs := costOf(b.Context(), corpusPatience, byPorcupine(s.Model, s.Operations))
+	verdicts := map[Verdict]string{theirs.verdict: "Porcupine"}
+	if s.Legal {
+		verdicts[Valid] = "its origin"
 	}
-	switch {
-	case r.found.Verdict != r.said && r.found.Verdict != Unknown && r.said != Unknown:
-		b.Fatalf("%s: %s, Porcupine says %s", h.Name, r.found.Verdict, r.said)
-	case r.found.Verdict == Invalid && h.Legal:
-		b.Fatalf("%s: invalid, and it is legal", h.Name)
+	if s.illegal {
+		verdicts[Invalid] = "its origin"
 	}
-	return r
+	var all []rivalry
+	for _, way := range corpusWays {
+		if way.builtIn && s.run == nil {
+			continue
+		}
+		limit := corpusPatience
+		if theirs.verdict != Unknown { // show by how much we lose
+			limit = max(limit, 4*theirs.time)
+		}
+		r := rivalry{source: from, way: way, theirs: theirs}
+		r.ours = costOf(b.Context(), limit, func(ctx context.Context) Verdict { return way.check(ctx, s) })
+		// Porcupine runs again if it was stopped too early to show whether the aim is met.
+		needed := time.Duration(1.1 * way.speedup * float64(r.ours.time))
+		if theirs.verdict == Unknown && r.ours.verdict != Unknown && needed > theirs.time {
+			theirs = costOf(b.Context(), needed, byPorcupine(s.Model, s.Operations))
+			r.theirs = theirs
+			verdicts[theirs.verdict] = "Porcupine"
+		}
+		verdicts[r.ours.verdict] = way.name
+		all = append(all, r)
+	}
+	if verdicts[Valid] != "" && verdicts[Invalid] != "" {
+		b.Fatalf("valid according to %s, but invalid according to %s", verdicts[Valid], verdicts[Invalid])
+	}
+	return all
 }
 
-// BenchmarkCorpus compares with Porcupine on each history of the corpus. At the end, "all"
-// tells for how many of those that one of the two decided the targets are met: at most 1.2
-// and 2 times its time, and a millisecond; at most 0.2 times where it takes over a second.
-// -bench 'Corpus/(c50|all)' takes a part of the corpus.
+// BenchmarkCorpus compares processor time and peak memory with Porcupine on each history of
+// the corpus. At the end, it prints a table, and the histories on which an aim is missed.
+// Use -benchtime 1x -cpu 1. -bench Corpus/etcd takes a part of the corpus.
 func BenchmarkCorpus(b *testing.B) {
-	all, err := corpus.Porcupine()
-	if err != nil {
-		b.Fatal(err)
-	}
-	for seed := uint64(1); seed <= corpus.Seeds; seed++ {
-		all = append(all, corpus.OfSeed(seed).Make(seed, true), corpus.OfSeed(seed).Make(seed, false))
-	}
-	all = append(all, corpus.Shape{Object: "keys", Clients: 50, Operations: 2000, Busy: 1}.Make(51, false))
-	var decided, hard []rivalry
-	neither := 0
-	for _, h := range all {
-		b.Run(h.Name, func(b *testing.B) {
-			r := compete(b, h)
-			b.ReportMetric(0, "ns/op") // says nothing
-			b.ReportMetric(float64(r.theirs.Microseconds())/1000, "theirs-ms")
-			b.ReportMetric(float64(r.ours.Microseconds())/1000, "ours-ms")
-			b.ReportMetric(r.ratio(), "ratio")
-			if r.said == Unknown && r.found.Verdict == Unknown {
-				neither++
-				return
+	var all []rivalry
+	for _, from := range slices.Concat(etcdSources(b), grownSources(growths), otherSources(b)) {
+		var found []rivalry
+		b.Run(from.group+"/"+from.name, func(b *testing.B) {
+			if found == nil {
+				found = compete(b, from)
 			}
-			decided = append(decided, r)
-			if r.theirs > time.Second {
-				hard = append(hard, r)
+			b.ReportMetric(0, "ns/op") // says nothing
+			reportCost(b, "porcupine", found[len(found)-1].theirs)
+			for _, r := range found {
+				reportCost(b, r.way.name, r.ours)
 			}
 		})
+		all = append(all, found...)
 	}
-	b.Run("all", func(b *testing.B) {
-		share := func(of []rivalry, met func(rivalry) bool) float64 {
-			count := 0
-			for _, r := range of {
-				if met(r) {
-					count++
-				}
+	printCorpusTable(all)
+	printCorpusLosses(all)
+}
+
+// reportCost marks the units of lower bounds with a plus.
+func reportCost(b *testing.B, name string, c cost) {
+	bound := ""
+	if c.verdict == Unknown {
+		bound = "+"
+	}
+	b.ReportMetric(c.milliseconds(), name+"-ms"+bound)
+	b.ReportMetric(c.mebibytes(), name+"-MiB"+bound)
+}
+
+// printCorpusTable prints a row for each way and group. Hard histories are those that take
+// Porcupine over a second and that either side decided.
+func printCorpusTable(all []rivalry) {
+	fmt.Println("| Model | Histories | Undecided: Porcupine, checker | Slower | Total s: Porcupine, checker | Hard | Aim met | Speedup: least, median | Memory: greatest, median |")
+	fmt.Println("|---|---|---|---|---|---|---|---|---|")
+	for _, way := range corpusWays {
+		for _, group := range []string{etcdGroup, grownGroup, otherGroup} {
+			row := xslices.Filter(all, func(r rivalry) bool { return r.way.name == way.name && r.group == group })
+			if len(row) > 0 {
+				printCorpusRow(row)
 			}
-			return 100 * float64(count) / float64(len(of))
 		}
-		b.ReportMetric(0, "ns/op")
-		b.ReportMetric(share(decided, func(r rivalry) bool { return r.within(1.2) }), "%≤1.2")
-		b.ReportMetric(share(decided, func(r rivalry) bool { return r.within(2) }), "%≤2")
-		b.ReportMetric(share(hard, func(r rivalry) bool { return r.ratio() <= 0.2 }), "%hard≤0.2")
-		b.ReportMetric(float64(len(decided)), "decided")
-		b.ReportMetric(float64(len(hard)), "hard")
-		b.ReportMetric(float64(neither), "neither")
-	})
+	}
+}
+
+func printCorpusRow(row []rivalry) {
+	var theirs, ours time.Duration
+	for _, r := range row {
+		theirs += r.theirs.time
+		ours += r.ours.time
+	}
+	decided := xslices.Filter(row, rivalry.decided)
+	hard := xslices.Filter(decided, rivalry.hard)
+	fmt.Printf("| %s | %d %s | %d, %d | %d | %.2f, %.2f | %d ",
+		row[0].way.name, len(row), row[0].group,
+		xslices.Count(row, func(r rivalry) bool { return r.theirs.verdict == Unknown }),
+		xslices.Count(row, func(r rivalry) bool { return r.ours.verdict == Unknown }),
+		xslices.Count(decided, rivalry.slower), theirs.Seconds(), ours.Seconds(), len(hard))
+	if len(hard) == 0 {
+		fmt.Println("| | | |")
+		return
+	}
+	speedups := slices.Sorted(slices.Values(xslices.Map(hard, rivalry.speedup)))
+	memories := slices.Sorted(slices.Values(xslices.Map(hard, rivalry.memory)))
+	fmt.Printf("| %d | %.2f, %.1f | %.1f%%, %.1f%% |\n",
+		xslices.Count(hard, rivalry.meetsAims),
+		speedups[0], speedups[(len(hard)-1)/2],
+		100*memories[len(hard)-1], 100*memories[len(hard)/2])
+}
+
+// printCorpusLosses lists the hard histories on which an aim is missed, and the others on
+// which the checker is noticeably slower.
+func printCorpusLosses(all []rivalry) {
+	const noticeable = 10 * time.Millisecond
+	for _, r := range xslices.Filter(all, rivalry.decided) {
+		var label string
+		switch {
+		case r.hard() && !r.meetsAims():
+			label = "aim missed"
+		case r.ours.time > r.theirs.time+noticeable:
+			label = "slower"
+		default:
+			continue
+		}
+		fmt.Printf("%s: %s, %s/%s: %v; Porcupine %v\n", label, r.way.name, r.group, r.name, r.ours, r.theirs)
+	}
 }
