@@ -336,12 +336,26 @@ type seen[S any] struct {
 	model          *Model[S]
 	words, certain int
 
-	table    []uint32 // a configuration and one, or 0; by hash, the next free place
-	hashes   []uint64
-	fronts   []int32
-	states   []S
-	happened []uint64
-	held     int // memory of states beside their own size
+	table []uint32 // a configuration and one, or 0; by hash, the next free place
+	pages []page[S]
+	count int
+	held  int // memory of states beside their own size
+}
+
+// A page holds up to pageSize configurations. Unlike one long slice, pages are not copied
+// as the set grows.
+type page[S any] struct {
+	entries  []entry[S]
+	happened []uint64 // words of each
+}
+
+const pageSize = 1 << 10
+
+// An entry is a configuration without its bits.
+type entry[S any] struct {
+	hash  uint32
+	front int32
+	state S
 }
 
 // add adds a configuration, unless it was reached before, or one that can do more. It
@@ -355,39 +369,60 @@ func (s *seen[S]) add(state S, front int, happened bitset) bool {
 		hash = (hash ^ word) * 0x9e3779b97f4a7c15
 		hash ^= hash >> 29
 	}
-	if 2*(len(s.states)+1) > len(s.table) {
+	if 2*(s.count+1) > len(s.table) {
 		s.grow()
 	}
-	place := hash & uint64(len(s.table)-1)
-	for ; s.table[place] != 0; place = (place + 1) & uint64(len(s.table)-1) {
-		c := int(s.table[place] - 1)
-		if s.hashes[c] == hash && s.fronts[c] == int32(front) && bitset(s.happened[c*s.words:(c+1)*s.words]).covers(happened, s.certain) && s.model.Equal(s.states[c], state) {
+	added := entry[S]{hash: uint32(hash), front: int32(front), state: state}
+	mask := uint32(len(s.table) - 1)
+	place := added.hash & mask
+	for ; s.table[place] != 0; place = (place + 1) & mask {
+		c := s.table[place] - 1
+		p, at := &s.pages[c/pageSize], int(c%pageSize)
+		other := &p.entries[at]
+		if other.hash != added.hash || other.front != added.front {
+			continue
+		}
+		if bitset(p.happened[at*s.words:(at+1)*s.words]).covers(happened, s.certain) && s.model.Equal(other.state, state) {
 			return false
 		}
 	}
-	s.table[place] = uint32(len(s.states) + 1)
-	s.hashes = append(s.hashes, hash)
-	s.fronts = append(s.fronts, int32(front))
-	s.states = append(s.states, state)
-	s.happened = append(s.happened, happened...)
+	if s.count%pageSize == 0 {
+		s.addPage()
+	}
+	p := &s.pages[len(s.pages)-1]
+	p.entries = append(p.entries, added)
+	p.happened = append(p.happened, happened...)
+	s.count++
+	s.table[place] = uint32(s.count)
 	if s.model.Bytes != nil {
 		s.held += s.model.Bytes(state)
 	}
 	return true
 }
 
+// addPage leaves the first page to grow by itself, because most searches are small.
+func (s *seen[S]) addPage() {
+	var p page[S]
+	if len(s.pages) > 0 {
+		p.entries = make([]entry[S], 0, pageSize)
+		p.happened = make([]uint64, 0, pageSize*s.words)
+	}
+	s.pages = append(s.pages, p)
+}
+
 func (s *seen[S]) grow() {
 	s.table = make([]uint32, max(64, 2*len(s.table)))
-	for c, hash := range s.hashes {
-		place := hash & uint64(len(s.table)-1)
+	mask := uint32(len(s.table) - 1)
+	for c := range uint32(s.count) {
+		place := s.pages[c/pageSize].entries[c%pageSize].hash & mask
 		for s.table[place] != 0 {
-			place = (place + 1) & uint64(len(s.table)-1)
+			place = (place + 1) & mask
 		}
-		s.table[place] = uint32(c + 1)
+		s.table[place] = c + 1
 	}
 }
 
 func (s *seen[S]) bytes() int {
-	var state S
-	return growing(4*cap(s.table)+cap(s.states)*int(unsafe.Sizeof(state))+12*cap(s.hashes)+8*cap(s.happened)) + s.held
+	var one entry[S]
+	return growing(4*cap(s.table)+s.count*(int(unsafe.Sizeof(one))+8*s.words)) + s.held
 }

@@ -106,7 +106,7 @@ func (p *genericPass[S]) begin() {
 		p.lastTry = make([]int64, greatest+1)
 	}
 	for _, g := range []*generation[S]{&p.now, &p.next, &p.trying} {
-		*g = generation[S]{model: &p.model, words: words, certain: certain, last: map[uint64]int32{}}
+		*g = generation[S]{model: &p.model, words: words, certain: certain}
 	}
 	p.restart(p.first)
 }
@@ -240,11 +240,29 @@ type generation[S any] struct {
 
 	states   []S
 	happened []uint64 // words of each
-	// last is the last configuration with a hash, and before the one before it,
-	// or -1.
-	last   map[uint64]int32
-	before []int32
-	held   int // memory of states beside their own size
+	// last is a hash table with chains: the last configuration in each bucket, or -1.
+	last  []int32
+	links []link // of each
+	held  int    // memory of states beside their own size
+}
+
+// A link is a configuration's hash, and the configuration before it in its bucket, or -1.
+type link struct {
+	hash   uint32
+	before int32
+}
+
+// bucket returns the element of last for a hash.
+func (g *generation[S]) bucket(hash uint32) *int32 { return &g.last[hash&uint32(len(g.last)-1)] }
+
+// grow doubles the hash table.
+func (g *generation[S]) grow() {
+	g.last = slices.Repeat([]int32{-1}, max(64, 2*len(g.last)))
+	for c := range g.links {
+		last := g.bucket(g.links[c].hash)
+		g.links[c].before = *last
+		*last = int32(c)
+	}
 }
 
 func (g *generation[S]) happenedAt(c int) bitset { return g.happened[c*g.words : (c+1)*g.words] }
@@ -261,11 +279,14 @@ func (g *generation[S]) add(state S, happened bitset) {
 		hash = (hash ^ word) * 0x9e3779b97f4a7c15
 		hash ^= hash >> 29
 	}
-	before := int32(-1)
-	if last, ok := g.last[hash]; ok {
-		before = last
+	if 2*len(g.links) >= len(g.last) {
+		g.grow()
 	}
-	for c := before; c >= 0; c = g.before[c] {
+	last := g.bucket(uint32(hash))
+	for c := *last; c >= 0; c = g.links[c].before {
+		if g.links[c].hash != uint32(hash) {
+			continue
+		}
 		if g.happenedAt(int(c)).covers(happened, g.certain) && g.model.Equal(g.states[c], state) {
 			return
 		}
@@ -274,8 +295,8 @@ func (g *generation[S]) add(state S, happened bitset) {
 		g.outgrown = true
 		return
 	}
-	g.last[hash] = int32(len(g.states))
-	g.before = append(g.before, before)
+	g.links = append(g.links, link{uint32(hash), *last})
+	*last = int32(len(g.states))
 	g.states = append(g.states, state)
 	g.happened = append(g.happened, happened...)
 	if g.model.Bytes != nil {
@@ -299,15 +320,14 @@ func (b bitset) covers(other bitset, certain int) bool {
 
 func (g *generation[S]) clear() {
 	clear(g.states)
-	clear(g.last)
-	g.states, g.happened, g.before, g.held = g.states[:0], g.happened[:0], g.before[:0], 0
+	for _, l := range g.links { // the table may be far larger, from an earlier return
+		*g.bucket(l.hash) = -1
+	}
+	g.states, g.happened, g.links, g.held = g.states[:0], g.happened[:0], g.links[:0], 0
 }
-
-// mapBytes is what an entry of a map takes, which is half full at least.
-const mapBytes = 32
 
 // bytes is what the set holds in memory, or will when it grows next.
 func (g *generation[S]) bytes() int {
 	var state S
-	return growing(cap(g.states)*(int(unsafe.Sizeof(state))+mapBytes)+8*cap(g.happened)+4*cap(g.before)) + g.held
+	return growing(cap(g.states)*int(unsafe.Sizeof(state))+8*cap(g.happened)+8*cap(g.links)+4*cap(g.last)) + g.held
 }
