@@ -23,15 +23,22 @@ import (
 // replyQueueNumber is far from the numbers of the links' queues, which count from 1.
 const replyQueueNumber = 60_000
 
+// maxEnded limits replyQueue.ended. It is small, because a port is used again in the end.
+const maxEnded = 16
+
 // A replyQueue sees the TCP segments from the peers for which there are holds. A reply is a segment with data for a
 // port on which this node does not listen.
 type replyQueue struct {
 	nf     *nfqueue.Nfqueue
 	cancel context.CancelFunc
+	// raw sends resets, because some kernels let no user namespace alter a queued packet. It is -1 without CAP_NET_RAW.
+	raw int
 
 	mu        sync.Mutex
 	holds     []*replyHold
 	listening []uint16
+	// ended are the latest connections that holds have taken. Their peers send the lost reply again, which is no new one.
+	ended []flow
 }
 
 type replyHold struct {
@@ -80,7 +87,10 @@ func openReplyQueue(fail func(error)) (*replyQueue, error) {
 		return nil, fmt.Errorf("nfqueue: %w", err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	q := &replyQueue{nf: nf, cancel: cancel}
+	q := &replyQueue{nf: nf, cancel: cancel, raw: -1}
+	if raw, err := unix.Socket(unix.AF_INET, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.IPPROTO_RAW); err == nil {
+		q.raw = raw
+	}
 	err = errors.Join(nf.SetOption(netlink.NoENOBUFS, true), nf.Con.SetReadBuffer(receiveBuffer))
 	if err == nil {
 		err = nf.RegisterWithErrorFunc(ctx, q.arrive, afterQueueError(ctx, fail))
@@ -96,7 +106,8 @@ func openReplyQueue(fail func(error)) (*replyQueue, error) {
 func (q *replyQueue) close() {
 	if q != nil {
 		q.cancel()
-		_ = q.nf.Close() // The kernel drops what is still queued.
+		_ = q.nf.Close()      // The kernel drops what is still queued.
+		_ = unix.Close(q.raw) // It may not be open.
 	}
 }
 
@@ -124,10 +135,16 @@ func (q *replyQueue) update(request replyRequest) (lost *lostReply, peers []neti
 // sendReset ends the hold's connection, if it has one. The error of a verdict means that the queue is gone, which its
 // reader reports.
 func (q *replyQueue) sendReset(h *replyHold) {
-	if h.reset != nil {
-		_ = q.nf.SetVerdictWithOption(h.packet, nfqueue.NfAccept, nfqueue.WithAlteredPacket(h.reset))
-		h.reset = nil
+	if h.reset == nil {
+		return
 	}
+	const destination = 16 // the offset in an IPv4 header
+	if unix.Sendto(q.raw, h.reset, 0, &unix.SockaddrInet4{Addr: [4]byte(h.reset[destination:])}) == nil {
+		_ = q.nf.SetVerdict(h.packet, nfqueue.NfDrop)
+	} else {
+		_ = q.nf.SetVerdictWithOption(h.packet, nfqueue.NfAccept, nfqueue.WithAlteredPacket(h.reset))
+	}
+	h.reset = nil
 }
 
 func (q *replyQueue) arrive(news nfqueue.Attribute) int {
@@ -145,6 +162,7 @@ func (q *replyQueue) arrive(news nfqueue.Attribute) int {
 	case size > 0 && !slices.Contains(q.listening, f.port):
 		if h := q.match(f); h != nil {
 			h.flow, h.at, h.bytes, h.packet, h.reset = f, time.Now(), size, *news.PacketID, asReset(*news.Payload)
+			q.ended = append(q.ended[max(0, len(q.ended)-maxEnded+1):], f)
 			if h.Cut {
 				q.sendReset(h)
 			}
@@ -155,9 +173,9 @@ func (q *replyQueue) arrive(news nfqueue.Attribute) int {
 	return 0
 }
 
-// match counts a reply, and returns the hold that begins with it, or nil. A connection that has been reset sends none.
+// match counts a reply, and returns the hold that begins with it, or nil. A connection that a hold has taken sends none.
 func (q *replyQueue) match(f flow) *replyHold {
-	if slices.ContainsFunc(q.holds, func(h *replyHold) bool { return h.flow == f }) {
+	if slices.Contains(q.ended, f) {
 		return nil
 	}
 	for _, h := range q.holds {
