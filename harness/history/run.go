@@ -164,7 +164,7 @@ func (r *Run) Issued() [][]Operation {
 	issued := make([][]Operation, max(1, r.Manifest.Concurrency))
 	last := make([]Operation, len(issued))
 	for _, o := range r.History.Operations {
-		if r.Manifest.Drivers != "" && o.Kind == DriverRun { // No client has issued it, and a replay runs its drivers anew.
+		if r.Manifest.Drivers != "" && o.Kind == DriverRun { // No client has issued it, and a replay runs its drivers again.
 			continue
 		}
 		client := o.Process % len(issued)

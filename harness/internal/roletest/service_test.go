@@ -141,7 +141,8 @@ func (s service) runStore(ctx context.Context, e cluster.Env) error {
 		if _, err := fmt.Sscan(request, &server, &delta); err != nil {
 			return "error"
 		}
-		if requests++; s.has(crashes) && requests > 300 {
+		requests++
+		if s.has(crashes) && requests > 300 {
 			crash(errCrashed)
 		}
 		if leased := s.has(eternal) || time.Since(renewed) < lease; s.has(standby) && holder != "" && holder != server && leased {
