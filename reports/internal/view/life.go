@@ -39,6 +39,9 @@ type lifeRow struct {
 // notableRow is the class of a row in which a node loses a value or goes back to an older one.
 const notableRow = "notable"
 
+// updateRow is the verb and the class of a row with a client's update that is not in the witness.
+const updateRow = "update"
+
 // newLife returns nil if the table is nil.
 func newLife(table *keylife.Table, run *history.Run) *life {
 	if table == nil {
@@ -56,10 +59,14 @@ func newLife(table *keylife.Table, run *history.Run) *life {
 		}
 		l.Rows = append(l.Rows, row)
 	}
-	for _, o := range lastOf(table.Witness) {
-		detail := fmt.Sprintf("p%d %s  %s; began at %s", o.Process, Call(o, table.Elements), Outcome(o), lifeTime(o.Invoke))
-		l.Rows = append(l.Rows, lifeRow{at: min(o.Complete, table.Until), Nodes: clean(o.Server()), Verb: witnessRow, Detail: clean(detail), Class: witnessRow})
+	add := func(kind string, operations []history.Operation) {
+		for _, o := range operations {
+			detail := fmt.Sprintf("p%d %s  %s; began at %s", o.Process, Call(o, table.Elements), Outcome(o), lifeTime(o.Invoke))
+			l.Rows = append(l.Rows, lifeRow{at: min(o.Complete, table.Until), Nodes: clean(o.Server()), Verb: kind, Detail: clean(detail), Class: kind})
+		}
 	}
+	add(updateRow, table.Updates[:min(len(table.Updates), maxLifeRows)])
+	add(witnessRow, lastOf(table.Witness))
 	slices.SortStableFunc(l.Rows, func(a, b lifeRow) int { return cmp.Compare(a.at, b.at) })
 	for i := range l.Rows {
 		l.Rows[i].Time = lifeTime(l.Rows[i].at)

@@ -15,12 +15,16 @@ func TestLifeHasCleanRowsAndTheLastProbes(t *testing.T) {
 		run.Probes.Samples = append(run.Probes.Samples, sample)
 	}
 	row := keylife.Row{Time: time.Second, Nodes: []string{"n1"}, Verb: "lost", Subject: "k=1", Bytes: "\x1b[2J\n", Frames: []string{"a", "b"}, Notable: true}
-	const want = `! 1.0000 s  n1  lost  k=1
+	const want = `! 1.0000 s  n1  lost    k=1
               | \x1b[2J\n
               by a < b
+  1.5000 s  n1  update  p3 delete(k)  ok; began at 1.2500 s
 Last probe of n1, at 2.0000 s: term 2.
 `
-	got := newLife(&keylife.Table{Until: 2 * time.Second, Rows: []keylife.Row{row}}, run).text()
+	update := history.Operation{
+		Process: 3, Node: "n1", Kind: history.Delete, Key: "k", Outcome: history.OK, Invoke: 1250 * time.Millisecond, Complete: 1500 * time.Millisecond,
+	}
+	got := newLife(&keylife.Table{Until: 2 * time.Second, Rows: []keylife.Row{row}, Updates: []history.Operation{update}}, run).text()
 	if got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}

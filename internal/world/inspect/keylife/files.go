@@ -96,9 +96,9 @@ func (s *story) changeFile(n *node, e *Event) {
 	}
 }
 
-// concerns reports whether a match in a file is a followed value, or may be the tombstone of the witness's delete.
+// concerns reports whether a match in a file is a followed value, or may be a tombstone.
 func (s *story) concerns(m *match, e *Event) bool {
-	return s.query.follows(m.Item) || m.Value == noValue && (s.deleted(e.Time) || len(s.query.Items) == 0)
+	return s.query.follows(m.Item) || m.Value == noValue && (s.deleted(m.Item, e.Time) || len(s.query.Items) == 0)
 }
 
 func (s *story) write(n *node, f *file, e *Event) {
@@ -124,7 +124,7 @@ func (s *story) write(n *node, f *file, e *Event) {
 			at.notable = !at.minor
 		}
 		s.hideRewrites(n, m.Item, e.Time)
-		if m.Value == noValue && s.deleted(e.Time) {
+		if m.Value == noValue && s.witnessDeleted(e.Time) {
 			n.lastStored[m.Key] = m.Item
 		}
 		s.show(n, m.Item)
@@ -207,8 +207,10 @@ func (s *story) describeRest(n *node, at *step, item Item) {
 		at.remark(holder + " has " + newest.String())
 		at.match = newest
 	}
+	replaced := newest != nil && (s.writes.replaces(newest.Item, item) || newest.Value == noValue && s.witnessDeleted(at.time))
+	otherTombstone := item.Value == noValue && len(s.query.Items) > 0 && !s.witnessDeleted(at.time)
 	switch {
-	case newest != nil && (s.writes.replaces(newest.Item, item) || newest.Value == noValue && s.deleted(at.time)) || s.writes.refused[item]:
+	case replaced || otherTombstone || s.writes.refused[item]:
 		at.minor = true
 	case unreadable != "":
 		at.remark(unreadable + " is opaque, and may have it")

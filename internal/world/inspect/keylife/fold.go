@@ -47,7 +47,7 @@ func foldRepeats(steps []*step) (kept []*step) {
 	}
 	kinds, variants := make([]kind, len(steps)), map[kind]map[string]bool{}
 	for i, s := range steps {
-		k := kind{description: fmt.Sprint(s.path(), s.nodes, s.items, s.peer, s.receivers(), s.era, s.outdated, s.unsynced, s.notable, s.pinned), call: s.call}
+		k := kind{description: fmt.Sprint(s.path(), s.nodes, s.items, s.peer, s.receivers(), s.era, s.outdated, s.deleted, s.unsynced, s.notable, s.pinned), call: s.call}
 		if variants[k] == nil {
 			variants[k] = map[string]bool{}
 		}
@@ -160,7 +160,7 @@ func choose(steps []*step) (kept []*step, omitted int) {
 	ranked := xslices.Filter(steps, func(s *step) bool { return len(s.items) > 0 })
 	ranks := map[*step]int{}
 	for _, s := range ranked {
-		path := fmt.Sprint(s.path(), s.items, s.minor, s.outdated)
+		path := fmt.Sprint(s.path(), s.items, s.minor, s.outdated, s.deleted)
 		newPath := count("path", path) == 1
 		newNode := count("node", path, s.nodes, s.receivers()) == 1
 		newBytes := count("bytes", path, s.match.surroundings()) == 1 && count("variants", path) <= maxVariants

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
@@ -34,6 +35,7 @@ func (i Item) String() string {
 type access struct {
 	written, seen []Item
 	collects      bool // what it writes is added to the earlier values
+	takes         bool // it removes the element that it sees
 }
 
 func accessOf(o *history.Operation) (a access) {
@@ -58,9 +60,9 @@ func accessOf(o *history.Operation) (a access) {
 			a.seen = append(a.seen, first(output)...)
 		}
 	case history.Remove:
-		a.seen = first(input)
+		a.seen, a.takes = first(input), true
 	case history.Read, history.Dequeue:
-		a.seen = first(output)
+		a.seen, a.takes = first(output), o.Kind == history.Dequeue && len(output) > 0
 	case history.Transact:
 		a.addTransaction(o)
 	case history.Send, history.SendPoll:
@@ -74,6 +76,14 @@ func accessOf(o *history.Operation) (a access) {
 		}
 	}
 	return a
+}
+
+// removed returns the keys that an operation deletes, and the element that it takes out of a set or a queue.
+func (a access) removed() []Item {
+	if a.takes {
+		return a.seen
+	}
+	return xslices.Filter(a.written, func(item Item) bool { return item.Value == noValue })
 }
 
 // triples returns the micro-operations of a transaction or the messages of a send, or nil for any other value.

@@ -6,6 +6,7 @@
 package keylife
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -21,6 +22,8 @@ type Table struct {
 	// Witness has the operations that a report shows among the rows.
 	Witness  []history.Operation `json:"witness,omitempty"`
 	Elements []int64             `json:"elements,omitempty"` // as in anomaly.Violation
+	// Updates has the other operations that may have changed the keys or elements, such as deletes.
+	Updates []history.Operation `json:"updates,omitempty"`
 }
 
 // A Row is one step, which several nodes may have taken.
@@ -60,7 +63,7 @@ func (t *Tape) Table(run *history.Run, mask func(string) string) *Table {
 		steps = t.beforeCrash()
 	} else {
 		table.Title = t.query.title()
-		steps, table.Notes = t.follow(run)
+		steps, table.Updates, table.Notes = t.follow(run)
 	}
 	for _, s := range steps {
 		table.Rows = append(table.Rows, s.row(mask))
@@ -71,15 +74,16 @@ func (t *Tape) Table(run *history.Run, mask func(string) string) *Table {
 	return table
 }
 
-// follow returns the steps of the query's values, and the notes of their table.
-func (t *Tape) follow(run *history.Run) ([]*step, []string) {
+// follow returns the steps of the query's values, and the updates and the notes of their table.
+func (t *Tape) follow(run *history.Run) ([]*step, []history.Operation, []string) {
 	m := newMatcher(t.query, readWrites(run), run.Manifest.ValueSize)
 	records := join(t.events)
 	m.search(records)
-	s := newStory(t.query, m.writes)
+	s := newStory(t.query, m.writes, t.query.updates(run))
 	for _, e := range t.events {
 		s.apply(e)
 	}
 	steps, notes := fold(s.finish(!t.full))
-	return steps, append(absences(t.query, run.Nodes(), records, !t.full), notes...)
+	updates, omitted := s.shownUpdates()
+	return steps, updates, slices.Concat(absences(t.query, run.Nodes(), records, !t.full), notes, omitted)
 }

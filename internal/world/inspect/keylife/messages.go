@@ -62,13 +62,13 @@ func (s *story) belongs(m *match, call *Call) bool {
 	return request.first().Node == call.Node && request.first().Time >= call.Span.From && !request.readable && (m.final || m.Value == noValue)
 }
 
-// mayBeTombstone reports whether a node passes on a key without a value, after a delete of the witness.
+// mayBeTombstone reports whether a node passes on a key without a value, after a delete.
 func (s *story) mayBeTombstone(m *match) bool {
-	return m.Value == noValue && m.record.medium == betweenNodes && m.key.to > 0 && s.deleted(m.record.first().Time)
+	return m.Value == noValue && m.record.medium == betweenNodes && m.key.to > 0 && s.deleted(m.Item, m.record.first().Time)
 }
 
-// deleted reports whether a delete of the witness had begun at a time.
-func (s *story) deleted(at time.Duration) bool {
+// witnessDeleted reports whether a delete of the witness had begun at a time. Only its tombstone must stay on the disks.
+func (s *story) witnessDeleted(at time.Duration) bool {
 	return slices.ContainsFunc(s.query.Calls, func(call Call) bool { return call.Deletes && call.Span.From <= at })
 }
 

@@ -29,6 +29,7 @@ type step struct {
 	era      int
 	call     *Call // the read or delete of the witness that the step may belong to
 	outdated bool  // an operation of the witness has replaced or deleted its value
+	deleted  bool  // a delete of its value had begun, so the step may be that delete's
 	notable  bool
 	pinned   bool // it leads to a notable step
 	minor    bool
@@ -43,6 +44,9 @@ type step struct {
 type story struct {
 	query      Query
 	writes     *writes
+	updates    []update
+	removals   []update      // those of the updates that remove something
+	begin      time.Duration // of the first followed value or operation
 	steps      []*step
 	nodes      map[string]*node
 	deliveries map[*Event][]*delivery // by the Send
@@ -68,8 +72,18 @@ type node struct {
 	regressed map[Item]time.Duration
 }
 
-func newStory(q Query, w *writes) *story {
-	return &story{query: q, writes: w, nodes: map[string]*node{}, deliveries: map[*Event][]*delivery{}, arrived: map[*Event]int64{}}
+func newStory(q Query, w *writes, updates []update) *story {
+	s := &story{
+		query: q, writes: w, updates: updates, removals: xslices.Filter(updates, func(u update) bool { return len(u.removed) > 0 }), begin: q.Until,
+		nodes: map[string]*node{}, deliveries: map[*Event][]*delivery{}, arrived: map[*Event]int64{},
+	}
+	for _, call := range q.Calls {
+		s.begin = min(s.begin, call.Span.From)
+	}
+	for _, item := range q.Items {
+		s.begin = min(s.begin, w.times[item].From)
+	}
+	return s
 }
 
 func (s *story) node(name string) *node {
@@ -89,6 +103,7 @@ func (s *story) add(e *Event, verb Verb, m *match) *step {
 	if m != nil {
 		added.match, added.items = m, []Item{m.Item}
 		added.outdated = s.outdated(m.Item, e.Time)
+		added.deleted = s.deleted(m.Item, e.Time)
 	}
 	s.steps = append(s.steps, added)
 	return added
@@ -158,14 +173,7 @@ func (s *story) regress(n *node, at *step, newer Item) {
 
 // finish returns the steps from the first one with a followed value or operation on, in the order of time.
 func (s *story) finish(complete bool) []*step {
-	begin := s.query.Until
-	for _, call := range s.query.Calls {
-		begin = min(begin, call.Span.From)
-	}
-	for _, item := range s.query.Items {
-		begin = min(begin, s.writes.times[item].From)
-	}
-	steps := slices.DeleteFunc(s.steps, func(at *step) bool { return at.hidden || at.time < begin })
+	steps := slices.DeleteFunc(s.steps, func(at *step) bool { return at.hidden || at.time < s.begin })
 	for _, at := range steps {
 		at.completed = xslices.Count(s.query.Calls, func(call Call) bool { return call.Span.To < at.time })
 		at.unsynced = complete && at.verb == stored && at.syncedAt == 0
