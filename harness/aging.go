@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/harness/internal/readback"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
@@ -103,7 +104,7 @@ type ager struct {
 	dir      string // for the saved disks
 	until    int    // as in aging.Plan
 	progress aging.Progress
-	sample   *agedSample
+	sample   *readback.Sample
 }
 
 // run writes in steps, and saves the disks at the end. It returns aging.ErrDone unless it fails. Even then it saves
@@ -130,7 +131,7 @@ func (a *ager) run(ctx context.Context) (err error) {
 			end = min(end, a.until)
 		}
 		for deadline := time.Now().Add(stepTimeout); writes < end; a.progress.Add(writes, disks.CodeReached()) {
-			a.sample.takesAll.Store(end-writes <= lastWrites)
+			a.sample.Remaining(end - writes)
 			writes = min(writes+aging.Stride, end)
 			if !a.awaitWrites(ctx, writes, deadline) {
 				a.progress.Stop()
@@ -165,7 +166,7 @@ func (a *ager) awaitWrites(ctx context.Context, total int, deadline time.Time) b
 // save saves the disks atomically.
 func (a *ager) save(disks aging.Cluster, writes int) error {
 	partial := filepath.Join(a.dir, "partial")
-	if err := cmp.Or(disks.SaveDisks(partial), a.sample.save(partial)); err != nil {
+	if err := cmp.Or(disks.SaveDisks(partial), a.sample.Save(partial)); err != nil {
 		return fmt.Errorf("save the aged disks: %w", err)
 	}
 	return os.Rename(partial, filepath.Join(a.dir, strconv.Itoa(writes)))

@@ -3,15 +3,16 @@ package harness
 import (
 	"cmp"
 	"context"
-	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
+	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
@@ -49,7 +50,7 @@ func (r *run) assemble() {
 	r.prober = &probing.Prober{
 		Members: r.members, Guard: r.guard, Now: r.recorder.Now, Dir: r.files, Sampler: r.sampler, Timeout: r.recoveryTimeout,
 		AtMost: func(wait time.Duration) time.Duration {
-			return r.atMost(r.inspection.CatchUpLimit(wait), closeReserve+checkReserve)
+			return r.limits().AtMost(r.inspection.CatchUpLimit(wait), limits.ForCheck)
 		},
 		List: target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Sometimes: target.Sometimes, Driven: target.Drivers != nil,
 	}
@@ -94,5 +95,8 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 	}
 	r.load = load.New(config, sessions)
 	r.pacer.load = r.load
-	r.availability = availability{r.Trial, r.load, logsIn(r.files), r.recoveryTimeout, new(atomic.Bool)}
+	r.recovery = &recovery.Waiter{
+		Load: r.load, Limits: r.limits(), Timeout: r.recoveryTimeout, Ports: r.Target.Ports,
+		Logs: logsIn(r.files), Elected: r.Target.Elected, Logf: r.tell,
+	}
 }

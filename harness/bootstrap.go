@@ -7,12 +7,12 @@ import (
 	"path/filepath"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"golang.org/x/sync/errgroup"
 )
 
 const (
@@ -52,7 +52,7 @@ func (s *starter) bootstrap(ctx context.Context) error {
 
 // awaitListening returns nil once the node listens on one of its ports.
 func awaitListening(ctx context.Context, c cluster.Cluster, node cluster.Node, ports []string) error {
-	for !listensOnAny(ctx, c, node, ports) {
+	for !listening.OnAny(ctx, c, node, ports) {
 		if !concurrently.Sleep(ctx, listenPoll) {
 			return fmt.Errorf("%w; %s does not listen on any of its ports", context.Cause(ctx), node)
 		}

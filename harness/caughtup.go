@@ -16,7 +16,7 @@ func (r *run) caughtUp(node cluster.Node, ago, calm time.Duration) bool {
 		samples = r.sampler.Samples()
 	}
 	if !slices.ContainsFunc(samples, func(s history.Sample) bool { return s.Node == node && s.Applied > 0 }) {
-		return calm >= r.settleLimit(true) && r.load.Serves(node, ago)
+		return calm >= r.limits().CatchUp(true) && r.load.Serves(node, ago)
 	}
 	margin := 2 * r.sampler.Interval // until the samples show all that the node had stored
 	return calm >= margin && probing.Overtook(samples, node, r.recorder.Now()-ago+margin)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/listening"
 )
 
 // gracefulStop is how long an examination lets a dependency take to exit.
@@ -32,7 +33,7 @@ func (e *examiner) restartOtherRoles(ctx context.Context) error {
 
 // restartNode returns when the node listens as it did before, and its role is ready.
 func (e *examiner) restartNode(ctx context.Context, node cluster.Node, gracefully bool, role stage) (err error) {
-	listened := listensOnAny(ctx, e.cluster, node, e.Target.Ports)
+	listened := listening.OnAny(ctx, e.cluster, node, e.Target.Ports)
 	if stopper, ok := cluster.As[cluster.Stopper](e.cluster); ok && gracefully {
 		_, err = stopper.Stop(ctx, node, gracefulStop)
 	} else {
@@ -51,7 +52,7 @@ func (e *examiner) restartNode(ctx context.Context, node cluster.Node, gracefull
 	}
 	for {
 		err = e.guard.Do(ctx, role.what, func(ctx context.Context) error { return role.ready(ctx, e.cluster) })
-		if err == nil || !rest(ctx, listenProbe) {
+		if err == nil || !rest(ctx, listening.Probe) {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
@@ -95,7 +96,7 @@ func (h healthyPhase) untilFaultsFade() time.Duration {
 
 // hasTime reports whether the trial has time for the phase after a wait.
 func (h healthyPhase) hasTime(wait time.Duration) bool {
-	return h.trial.atMost(wait, healthyLength+finalReserve+checkReserve+closeReserve) >= wait
+	return h.trial.limits().Fits(wait, healthyLength+limits.ForFinalReads)
 }
 
 // awaitAgreement waits until the nodes return the same data twice in a row. An old primary that has
@@ -131,7 +132,7 @@ func (h healthyPhase) awaitAgreement(ctx context.Context) (unsettled string, inT
 // survey issues the final reads, and reports whether some were answered and equal reads had equal answers. It also
 // returns the reads whose answers differed.
 func (h healthyPhase) survey(ctx context.Context) (agrees bool, disputed []history.Operation) {
-	ctx, cancel := context.WithTimeout(ctx, h.trial.atMost(h.trial.finalTimeout(), finalReserve+checkReserve+closeReserve))
+	ctx, cancel := context.WithTimeout(ctx, h.trial.limits().AtMost(h.trial.finalTimeout(), limits.ForFinalReads))
 	defer cancel()
 	type question struct{ key, input string }
 	answers, differs := map[question]string{}, map[question]bool{}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 )
 
 // updatePoll is the pause between two tests for an acknowledged update.
@@ -18,7 +19,7 @@ func (r *run) compareMembers(ctx context.Context, catchUp *history.CatchUp) {
 	if r.members.Fixed() || catchUp == nil || r.prober.Disagreed() || !r.load.UpdatedSince(r.healed) {
 		return
 	}
-	if timeout := r.recoveryTimeout(); r.atMost(timeout, finalReserve+closeReserve+checkReserve) < timeout {
+	if !r.limits().Fits(r.recoveryTimeout(), limits.ForFinalReads) {
 		return // a shorter wait would prove nothing
 	}
 	r.prober.CompareMembers(ctx, catchUp, r.probeTimeout())
@@ -30,7 +31,7 @@ func (r *run) compareMembersBeforeRetry(ctx context.Context) {
 	if !r.members.HasAbandoned() {
 		return
 	}
-	deadline := r.healed + r.atMost(r.recoveryTimeout(), r.Recovery+finalReserve+closeReserve+checkReserve)
+	deadline := r.healed + r.limits().AtMost(r.recoveryTimeout(), r.Recovery+limits.ForFinalReads)
 	for !r.load.UpdatedSince(r.healed) {
 		if r.recorder.Now() >= deadline {
 			return

@@ -4,10 +4,13 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/observer"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
 )
 
@@ -83,4 +86,12 @@ func rateBeside(observers *observer.Observers, rate float64, now time.Duration) 
 		return rate
 	}
 	return max(rate-observers.Rate(now), rate/2)
+}
+
+// leavesKeysUnread reports whether the claim lets replicas lag, and expects them to catch up.
+func (t *Trial) leavesKeysUnread() bool {
+	claim := t.policy()
+	_, replayed := t.Workload.(again)
+	catchesUp := claim.Needs(guarantee.UnreadKeys) || claim.Forbids(anomaly.LostCommit)
+	return catchesUp && !replayed && t.Nodes > 1 && t.Workload.Name() == checker.Register.String() && claim.Allows(anomaly.StaleRead)
 }

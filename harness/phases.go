@@ -12,9 +12,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/final"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
-	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/harness/internal/readback"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
@@ -35,9 +37,9 @@ func (r *run) phases(ctx, clean context.Context) error {
 		defer detectStalls(r.recorder.Now, r.pacer.recordStall)()
 	}
 	r.begin(history.Quiet)
-	var sample *agedSample
+	var sample *readback.Sample
 	if r.aging.Ages {
-		sample = newAgedSample(r.Workload, r.load.Generators)
+		sample = readback.NewSample(r.Workload.Name(), r.load.Generators, MaxConcurrency)
 	}
 	r.startDrivers(ctx)
 	r.load.Start(ctx)
@@ -61,7 +63,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 			}
 		}
 	}
-	stopWatching := sync.OnceFunc(concurrently.Start(ctx, r.availability.watchRestarts))
+	stopWatching := sync.OnceFunc(concurrently.Start(ctx, r.recovery.WatchRestarts))
 	defer stopWatching()
 	heal := func() error { return nil }
 	if clean.Err() == nil {
@@ -72,8 +74,8 @@ func (r *run) phases(ctx, clean context.Context) error {
 		}
 		heal = r.faults(ctx, clean)
 	}
-	if errors.Is(context.Cause(clean), errOutOfTime) && ctx.Err() == nil {
-		r.tell("stopping the workload early at %.1f s: %v", r.recorder.Now().Seconds(), errOutOfTime)
+	if errors.Is(context.Cause(clean), limits.ErrOutOfTime) && ctx.Err() == nil {
+		r.tell("stopping the workload early at %.1f s: %v", r.recorder.Now().Seconds(), limits.ErrOutOfTime)
 	}
 	if violation, ok := errors.AsType[violated](context.Cause(clean)); ok {
 		r.stopAt(ctx, violation)
@@ -95,7 +97,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 		return r.failure(ctx)
 	}
 	r.compareMembersBeforeRetry(ctx)
-	if err := r.changer.Settle(ctx, r.atMost(r.changer.Timeout, r.Recovery+finalReserve+checkReserve+closeReserve)); err != nil {
+	if err := r.changer.Settle(ctx, r.limits().AtMost(r.changer.Timeout, r.Recovery+limits.ForFinalReads)); err != nil {
 		r.tell("%v", err)
 	}
 	r.begin(history.Recovery)
@@ -107,10 +109,10 @@ func (r *run) phases(ctx, clean context.Context) error {
 		return r.failure(ctx)
 	}
 	r.load.Wait(ctx, r.Recovery, 0)
-	decided := func() bool { return r.inspection.EndsEarly() && (r.watch.sawCrash() || r.availability.unserved.Load()) }
+	decided := func() bool { return r.inspection.EndsEarly() && (r.watch.sawCrash() || r.recovery.Failed()) }
 	if !decided() {
 		recovering, release := untilCollapse(ctx, clean)
-		r.availability.awaitRecovery(recovering, healed)
+		r.recovery.Await(recovering, healed)
 		release()
 	}
 	stopWatching()
@@ -126,19 +128,21 @@ func (r *run) phases(ctx, clean context.Context) error {
 	if r.drivers != nil && !r.measured {
 		r.drivers.Finish(ctx, r.recoveryTimeout())
 	}
-	if !r.measured && !r.availability.unserved.Load() && !r.watch.sawCrash() {
+	if !r.measured && !r.recovery.Failed() && !r.watch.sawCrash() {
 		healthyPhase{r.Trial, r.load, workers, r.recoveryTimeout()}.run(ctx)
 	}
 	workers.recordUnbegun()
 	workers.ended = r.recorder.Now()
-	final := finalReads{r.Trial, r.load, workers.final, r.readBack}
-	if r.measured { // The compared trial makes these checks.
-		final.readBack = func(context.Context, finalReads, bool, bool) settle.Result { return settle.Result{} }
-	} else {
-		final.outlastBounds(ctx, r.Quiet)
-		final.detectReadRepair(ctx, workers.unread.Keys())
+	reads := r.finalReads(r.load, workers)
+	var readBack final.ReadBack
+	if !r.measured { // Otherwise, the compared trial makes these checks.
+		if r.automatic.duration {
+			reads.OutlastBounds(ctx, r.Quiet, r.restartsAtEnd())
+		}
+		reads.DetectReadRepair(ctx, workers.unread.Keys())
+		readBack = r.readBack(reads)
 	}
-	if final.run(ctx) {
+	if reads.Run(ctx, readBack) {
 		r.phase = history.Final
 	}
 	return r.failure(ctx)
@@ -276,7 +280,7 @@ func (r *run) play(trial, clean context.Context, endPhase func(cause error)) (he
 			}
 			logsIn(r.files).Follow(ctx, r.members.Nodes, written, visit)
 		},
-		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.availability.liveness(clean),
+		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.liveness(clean, r.recovery),
 		Record: func(event history.Event) { r.pacer.recordFault(ctx, event, &polling) },
 
 		Roles: r.Target.Roles, Maintenance: r.Target.Maintenance, Serves: r.load.Serves, Updated: r.load.Updated, CaughtUp: r.caughtUp,

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/world/portlinks"
@@ -135,7 +136,7 @@ func (r Role) ready(nodes []cluster.Node, ports []string) func(context.Context, 
 	if check == nil && r.Dependency {
 		check = func(ctx context.Context, c cluster.Cluster) error {
 			return concurrently.Each(nodes, func(node cluster.Node) error {
-				if !listensOnAny(ctx, c, node, ports) {
+				if !listening.OnAny(ctx, c, node, ports) {
 					return fmt.Errorf("%s accepts no connections", node)
 				}
 				return nil

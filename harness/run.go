@@ -17,9 +17,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/driving"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
+	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/logtimes"
@@ -49,16 +51,16 @@ type run struct {
 	sampler *probing.Sampler // nil if the target has no probe
 
 	// Set by record.
-	recorder     *history.Recorder
-	evidence     *evidence.Collector
-	gated        gated // the cluster as the nemesis sees it
-	changer      *membership.Changer
-	prober       *probing.Prober
-	load         *load.Load
-	pacer        *faultPacer
-	availability availability
-	meter        *coverage.Meter
-	catchUp      func() *history.CatchUp // waits for the replicas, once
+	recorder *history.Recorder
+	evidence *evidence.Collector
+	gated    gated // the cluster as the nemesis sees it
+	changer  *membership.Changer
+	prober   *probing.Prober
+	load     *load.Load
+	pacer    *faultPacer
+	recovery *recovery.Waiter
+	meter    *coverage.Meter
+	catchUp  func() *history.CatchUp // waits for the replicas, once
 
 	manifest  history.Manifest // as it was last written
 	startup   time.Duration    // until the cluster served
@@ -234,7 +236,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	defer endClean(nil)
 	if !r.deadline.IsZero() {
 		var cancel context.CancelFunc
-		clean, cancel = context.WithDeadlineCause(clean, r.deadline.Add(-r.afterFaults()), errOutOfTime)
+		clean, cancel = context.WithDeadlineCause(clean, r.deadline.Add(-r.afterFaults()), limits.ErrOutOfTime)
 		defer cancel()
 	}
 	if !r.isVirtual() {
@@ -328,7 +330,7 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 		return nil, result, err
 	}
 	if !r.deadline.IsZero() {
-		r.Options.Budget.Time = min(cmp.Or(r.Options.Budget.Time, checker.DefaultBudget.Time), max(time.Until(r.deadline)-closeReserve, time.Second))
+		r.Options.Budget.Time = min(cmp.Or(r.Options.Budget.Time, checker.DefaultBudget.Time), max(time.Until(r.deadline)-limits.ForClosing, time.Second))
 	}
 	options := r.Options
 	options.Drawing = filepath.Join(r.Dir, history.PorcupineFile)

@@ -7,12 +7,13 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 )
 
 // saveStacks saves the stack traces of real nodes that seem to hang. It may end their processes. A simulated node's come
 // from a replay instead.
 func (r *run) saveStacks(ctx context.Context) evidence.Stacks {
-	if r.isVirtual() || r.isShared() || ctx.Err() != nil || r.atMost(evidence.StacksBudget, closeReserve+checkReserve) < evidence.StacksBudget {
+	if r.isVirtual() || r.isShared() || ctx.Err() != nil || !r.limits().Fits(evidence.StacksBudget, limits.ForCheck) {
 		return nil
 	}
 	r.watch.end()
@@ -21,7 +22,7 @@ func (r *run) saveStacks(ctx context.Context) evidence.Stacks {
 
 // seemsToHang reports whether some nodes have not served or not caught up in time.
 func (r *run) seemsToHang(catchUp *history.CatchUp) bool {
-	return r.availability.unserved.Load() || catchUp != nil && len(catchUp.Behind) > 0
+	return r.recovery.Failed() || catchUp != nil && len(catchUp.Behind) > 0
 }
 
 // errNotReady is wrapped by the error of a cluster that has not become ready in time.

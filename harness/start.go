@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
@@ -102,7 +103,7 @@ func (s *starter) startError(starting context.Context, err error) error {
 	if problem := s.ports.stop(); problem != "" && errors.Is(err, errNotReady) {
 		err = fmt.Errorf("%s: %w", problem, err)
 	} else if errors.Is(err, errNotReady) && s.trial.isVirtual() {
-		err = fmt.Errorf("%w%s", err, closedPort(context.WithoutCancel(starting), s.members, s.trial.Target.Ports, s.trial.listenAdvice(s.embedded())))
+		err = fmt.Errorf("%w%s", err, listening.ClosedAdvice(context.WithoutCancel(starting), s.members, s.trial.Target.Ports, s.trial.listenAdvice(s.embedded())))
 	}
 	logs := filepath.Join(s.trial.Dir, history.LogsDir)
 	clientLogs, _ := filepath.Glob(filepath.Join(logs, "client-*.log"))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
@@ -98,19 +99,27 @@ func (t *Trial) faultsForClaim() (Nemesis, time.Duration) {
 // for the system. It does not include installing the target or checking the history.
 func (t Trial) Longest() time.Duration {
 	_ = t.applyDefaults() // Run reports invalid settings
-	start := t.startTimeout()
+	start, waits := t.startTimeout(), t.limits()
 	_, duration := t.faultsForClaim()
 	longest := 2*start + pacing.MaxWarmUp + t.Quiet + duration + t.Recovery + maxFinalTimeout
-	longest += pacing.MaxWaits*t.failoverTimeout() + maxSettleTimeouts*t.settleTimeout() + cmp.Or(t.Timeouts.Recovery, max(startupFactor*start, recoveryAttempts*t.Timeout)) + t.Timeouts.Membership
-	longest += 2*(t.outlasted(guarantee.CalmForBound)+t.outlasted(guarantee.OldUpdates)+t.outlasted(guarantee.FaultsApart)+t.outlasted(guarantee.LongFault)) + retryTimeout
+	longest += pacing.MaxWaits*t.failoverTimeout() + limits.MaxSettleTimeouts*waits.Settle() + cmp.Or(t.Timeouts.Recovery, max(startupFactor*start, recoveryAttempts*t.Timeout)) + t.Timeouts.Membership
+	longest += 2*(waits.Outlasted(guarantee.CalmForBound)+waits.Outlasted(guarantee.OldUpdates)+waits.Outlasted(guarantee.FaultsApart)+waits.Outlasted(guarantee.LongFault)) + limits.ReplicaRetry
 	longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) // for one wait between the faults
 	if t.restartsAtEnd() {
-		longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) + (maxSettleTimeouts+1)*t.settleTimeout()
+		longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) + (limits.MaxSettleTimeouts+1)*waits.Settle()
 	}
 	if t.Target.Probe.Read != nil || t.Target.ReplicatedLog.Read != nil {
 		longest += probing.MaxTimeouts * cmp.Or(t.Timeouts.Recovery, defaultRecoveryTimeout)
 	}
 	return longest + xslices.Sum(t.Waits, func(wait history.Wait) time.Duration { return wait.Length })
+}
+
+// limits returns the limits of the trial's waits. The warm-up may still change those that follow the client timeout.
+func (t *Trial) limits() limits.Limits {
+	return limits.Limits{
+		Requested: t.Timeouts, Claim: t.policy(), Virtual: t.isVirtual(), Deadline: t.deadline,
+		Start: t.startTimeout(), Client: t.Timeout, Final: t.finalTimeout(), Describe: t.describeTimeout,
+	}
 }
 
 func (t *Trial) startTimeout() time.Duration {
@@ -132,7 +141,7 @@ func (r *run) recoveryTimeout() time.Duration {
 
 // derivedRecoveryTimeout returns the default without the allowance for TCP. It outlasts a claimed bound on outages.
 func (r *run) derivedRecoveryTimeout() time.Duration {
-	return max(defaultRecoveryTimeout, startupFactor*r.startup, recoveryAttempts*r.Timeout, r.outlasted(guarantee.LongFault)*5/4)
+	return max(defaultRecoveryTimeout, startupFactor*r.startup, recoveryAttempts*r.Timeout, r.limits().Outlasted(guarantee.LongFault)*5/4)
 }
 
 // finalTimeout limits the final operations. It grows with a client timeout above one second.

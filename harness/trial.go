@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
@@ -34,7 +35,7 @@ import (
 const (
 	finalBudget   = 60 * time.Second       // for the final operations
 	lastLook      = 250 * time.Millisecond // for a node to end that the last operations bring down
-	progressEvery = 2 * time.Second        // while the cluster is not ready
+	progressEvery = limits.Silence         // while the cluster is not ready
 )
 
 // Run runs the trial and judges it. What it recorded stays in trial.Dir, also
@@ -58,7 +59,7 @@ func Run(ctx context.Context, trial Trial) (*history.Run, checker.Result, error)
 	defer unlink()
 	if !trial.deadline.IsZero() {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadlineCause(ctx, trial.deadline.Add(-closeReserve), errOutOfTime)
+		ctx, cancel = context.WithDeadlineCause(ctx, trial.deadline.Add(-limits.ForClosing), limits.ErrOutOfTime)
 		defer cancel()
 	}
 	defer trial.watchGarbage()()

@@ -216,3 +216,16 @@ func (t *Tracker) compare(who reader, lag int64, digest uint64, disputed bool, r
 	result.Improved = result.Improved || lag < p.least || advanced
 	p.least, p.digests[digest] = min(p.least, lag), true
 }
+
+// Amiss describes what the round found amiss. It is empty if the system has settled.
+func (r Result) Amiss() string {
+	switch {
+	case r.Missing:
+		return "some reads lacked acknowledged updates"
+	case r.Disagree:
+		return "nodes disagreed"
+	case r.Changed:
+		return "some reads differed from those before the restart"
+	}
+	return ""
+}

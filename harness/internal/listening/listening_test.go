@@ -1,4 +1,4 @@
-package harness
+package listening
 
 import (
 	"context"
@@ -28,10 +28,11 @@ func (peerlessCluster) Dial(_ context.Context, address string) (net.Conn, error)
 }
 
 func TestClosedPort(t *testing.T) {
-	if got := closedPort(t.Context(), peerlessCluster{}, []string{"admin", "raft"}, new(Trial).listenAdvice(false)); !strings.Contains(got, "raft port, such as n1:raft") {
+	advice := func(string) string { return "listen on all addresses" }
+	if got := ClosedAdvice(t.Context(), peerlessCluster{}, []string{"admin", "raft"}, advice); !strings.Contains(got, "raft port, such as n1:raft") {
 		t.Errorf("got %q", got)
 	}
-	if got := closedPort(t.Context(), peerlessCluster{}, []string{"admin"}, new(Trial).listenAdvice(false)); got != "" {
+	if got := ClosedAdvice(t.Context(), peerlessCluster{}, []string{"admin"}, advice); got != "" {
 		t.Errorf("all ports are open, but got %q", got)
 	}
 }

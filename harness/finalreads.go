@@ -1,0 +1,59 @@
+package harness
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/final"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/readback"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
+)
+
+// restartsAtEnd reports whether the system must keep its data when all nodes are killed: the claim lets
+// no data vanish, and the nemesis may kill them all or the cluster has started from old disks.
+func (t *Trial) restartsAtEnd() bool {
+	schedule, ok := t.Nemesis.(interface{ KillsAll(nodes int) bool })
+	keepsData := !t.limits().AllowsLoss() || t.policy().LimitsLoss()
+	return (t.Age > 0 || t.replaysRestart || ok && schedule.KillsAll(t.Nodes)) && keepsData && t.inspection.KeepsRestart()
+}
+
+// finalReads returns the component that issues the workers' final operations.
+func (t *Trial) finalReads(l *load.Load, w *workers) final.Reads {
+	hasFailed := func(ctx context.Context) bool {
+		_, _, proven := t.partialCheck().violation(ctx)
+		return proven
+	}
+	return final.Reads{Load: l, Limits: t.limits(), Generator: w.final, HasFailed: hasFailed, Logf: t.tell}
+}
+
+// readBack returns the check that follows the final reads.
+func (r *run) readBack(reads final.Reads) final.ReadBack {
+	check := readback.Check{
+		Reads: reads, Recovery: r.recovery, Cluster: r.gated, Topology: r.layout.Topology, Meter: r.meter,
+		Dir: r.files, LogFiles: r.Target.LogFiles, Attached: r.isShared(), Restarts: r.restartsAtEnd(),
+		MayRestart: func(ctx context.Context) bool {
+			return !r.watch.sawCrash() && r.World.Supports(ctx, cluster.KillFault) == nil && !r.seemsToHang(r.catchUp())
+		},
+	}
+	if r.Age > 0 {
+		check.Aged = r.clients.aged(filepath.Join(r.files, oldDisks))
+	}
+	return check.Run
+}
+
+// aged describes the data whose sample is in dir. It is read with the workload that wrote it.
+func (c *clients) aged(dir string) *readback.Aged {
+	trial := *c.trial
+	trial.Workload, _ = caller.ArgsOf(c.trial).AgedBy.(Workload)
+	readers := &clients{trial: &trial, cluster: c.cluster, guard: c.guard}
+	aged := &readback.Aged{Dir: dir, LeaderOnly: trial.Target.LeaderOnly}
+	if trial.Workload != nil {
+		aged.Workload = trial.Workload.Name()
+	}
+	aged.Open = func(ctx context.Context, node cluster.Node) (*load.Session, error) {
+		return readers.session(ctx, node, false)
+	}
+	return aged
+}

@@ -1,0 +1,213 @@
+// Package final ends a trial's load. It issues the final operations, and repeats them until the system has settled or
+// has stopped making progress.
+package final
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+)
+
+const (
+	// maxSettlingOfFailed limits the default wait in real time if the trial has already broken the claim. The wait can
+	// then only add lost updates to the result.
+	maxSettlingOfFailed = time.Minute
+	// cleanRounds is how many rounds in a row must find nothing amiss once one has. Where each read goes
+	// to a random replica, a single round may miss the one that lacks an update.
+	cleanRounds = 4
+	// maxFailedRounds is how many rounds may be incomplete once the settle timeout has passed.
+	maxFailedRounds = 3
+	// MinPause is the shortest pause between two rounds of final reads.
+	MinPause = 100 * time.Millisecond
+	// settleReportEvery is the time between two lines about a long wait.
+	settleReportEvery = 15 * time.Second
+	// Patience is how long a node may answer nothing before its workers move to another one.
+	Patience = 2 * time.Second
+)
+
+// Reads issues a trial's final operations. The load must have stopped.
+type Reads struct {
+	Load      *load.Load
+	Limits    limits.Limits
+	Generator func(worker int) load.Generator // returns a worker's final operations
+	// HasFailed reports whether the history so far breaks the claim.
+	HasFailed func(context.Context) bool
+	Logf      func(format string, args ...any)
+}
+
+// A ReadBack is called when the wait is over, with whether the system has settled and whether the final operations
+// can be repeated. If the round that it returns has not settled, the wait begins again.
+type ReadBack func(ctx context.Context, settled, repeatable bool) settle.Result
+
+// Run issues the final operations, and repeats them while acknowledged updates are missing or nodes
+// disagree. The last round is the final phase, and what came before it is the settling phase. Both
+// phases are therefore recorded afterwards. A trial that must stop before the system has settled or
+// stopped making progress has no final phase, so that nothing is taken for lost. It returns false if
+// ctx ended first. readBack may be nil.
+func (f Reads) Run(ctx context.Context, readBack ReadBack) bool {
+	stopped := f.Load.Recorder.Now()
+	f.Load.Situation.Note(history.Event{Type: history.PhaseBegins, Phase: history.Final}, stopped)
+	first, timedOut := f.round(ctx, true)
+	final := history.Event{Type: history.PhaseBegins, Phase: history.Final, Time: stopped}
+	settling := history.Event{Type: history.PhaseBegins, Phase: history.Settling, Time: stopped}
+	repeats := first.Amiss() != "" && first.Repeatable
+	if repeats && timedOut {
+		settling.Detail, settling.Reason = first.Amiss(), "the first reads timed out"
+	} else if repeats {
+		f.Load.Situation.Note(settling, stopped)
+		final.Time, settling.Detail, settling.Reason = f.repeat(ctx, stopped, first)
+	}
+	if ctx.Err() == nil && readBack != nil {
+		// Under such a claim, all nodes may rightly lack some updates.
+		resolved := f.Limits.Claim.LimitsLoss() && settling.Reason == "" && f.Load.NodesAgree()
+		if round := readBack(ctx, (settling.Detail == "" || resolved) && !timedOut, first.Repeatable && !first.Drains); round.Amiss() != "" {
+			repeats = true
+			final.Time, settling.Detail, settling.Reason = f.repeat(ctx, f.Load.Recorder.Now(), round)
+		}
+	}
+	if ctx.Err() != nil {
+		return false
+	}
+	if repeats {
+		f.Load.Note(settling)
+	}
+	if settling.Reason == "" {
+		f.Load.Note(final)
+	}
+	return true
+}
+
+// repeat returns when the last round began and what it found amiss, or why it had to stop
+// early. Rounds that only watch for progress stay out of the history, where they would count the same
+// stale reads many times. Those that drain queues cannot. Between rounds, one read of each replica that is behind is
+// repeated and recorded, which measures its lag.
+func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Result) (final time.Duration, amiss, cut string) {
+	progressed, amiss := stopped, last.Amiss()
+	if resumed, _ := f.Load.Situation.TCPResumed(); f.Limits.Requested.Settle == 0 { // an update may wait in an old connection
+		progressed = max(stopped, resumed)
+	}
+	timeout := f.patience(last, progressed)
+	boundsPassed := f.boundsPassed(stopped, last.Disagree) // The first round after that is recorded.
+	reportAt := limits.Silence
+	hasFailed := sync.OnceValue(func() bool { return f.HasFailed(ctx) })
+	for failures, clean := 0, 0; failures < maxFailedRounds; {
+		now := f.Load.Recorder.Now()
+		// The pause grows with the wait, and a round begins when the timeout has passed.
+		longest := f.Limits.Settle() / 4
+		if now-progressed > f.Limits.Settle() {
+			longest = (now - progressed) / 2
+		}
+		if !f.Limits.Virtual {
+			longest = min(longest, settleReportEvery)
+		}
+		pause := min(max(now-progressed, (now-stopped)/8, MinPause), longest)
+		pause = min(max(pause, f.Load.Rest()), cmp.Or(boundsPassed, progressed+timeout)-now)
+		if clean > 0 { // the next round only has to confirm it
+			pause = 0
+		}
+		if cut := f.cannotSettle(progressed-stopped, pause); cut != "" {
+			return 0, amiss, cut
+		}
+		byDefaultInRealTime := f.Limits.Requested.Settle == 0 && !f.Limits.Virtual
+		if byDefaultInRealTime && now-stopped > maxSettlingOfFailed && hasFailed() {
+			return 0, amiss, "the trial had already failed"
+		}
+		if now+pause-stopped > reportAt {
+			reportAt = f.reportWait(now-stopped, reportAt, amiss, last, timeout)
+		}
+		if !f.Load.Watch(ctx, last.Behind, max(pause, time.Millisecond)) {
+			break
+		}
+		began := f.Load.Recorder.Now()
+		due, testsBounds := began >= max(progressed+timeout, boundsPassed), boundsPassed > 0 && began >= boundsPassed
+		recorded := due && clean == 0 || clean+1 >= cleanRounds || last.Drains || testsBounds
+		if testsBounds {
+			boundsPassed = 0
+		}
+		round, timedOut := f.round(ctx, recorded)
+		if round.Improved {
+			progressed = max(progressed, f.Load.Recorder.Now())
+		}
+		if round.Complete {
+			// Reads from random quorums may agree in one round and differ in the next, which then gets the longer wait.
+			timeout = f.patience(round, progressed)
+			due = due && began >= progressed+timeout
+		}
+		clean++
+		if round.Amiss() != "" || !round.Complete {
+			clean = 0
+		}
+		last, amiss = round, cmp.Or(round.Amiss(), amiss)
+		switch {
+		case timedOut:
+			failures = maxFailedRounds
+		case recorded && due && round.Missing && !round.Improved: // reads that failed do not excuse this
+			return began, round.Amiss(), ""
+		case !round.Complete && due:
+			failures++
+		case clean >= cleanRounds, round.Complete && recorded && clean == 0 && due && !round.Improved:
+			return began, round.Amiss(), ""
+		}
+	}
+	return 0, amiss, "the repeated reads failed"
+}
+
+// reportWait prints a line about a wait that has reached the length due, and returns when the next line is due.
+func (f Reads) reportWait(waited, due time.Duration, amiss string, last settle.Result, timeout time.Duration) time.Duration {
+	switch {
+	case due == limits.Silence:
+		f.Logf("%s; repeating the final reads until that has not improved for %v …", amiss, timeout)
+	case f.Limits.Virtual: // the wait passes in a moment
+	case last.Lacking > 0:
+		f.Logf("still settling after %.0f s: a node lacks at least %s …", waited.Seconds(), plural.Count(last.Lacking, "acknowledged update"))
+	default:
+		f.Logf("still settling after %.0f s: %s …", waited.Seconds(), amiss)
+	}
+	return max(due, waited) + settleReportEvery
+}
+
+// patience returns how long the reads are repeated after the last progress, given the last round.
+func (f Reads) patience(last settle.Result, progressed time.Duration) time.Duration {
+	healed := f.Load.Situation.LastHealed()
+	limit := f.Limits.CatchUp(last.Disagree)
+	if last.Disagree && healed > 0 && f.Limits.Requested.Settle == 0 && f.Limits.NeedsAgreement() {
+		return max(limit, (healed + limits.ReplicaRetry - progressed).Round(time.Second))
+	}
+	return limit
+}
+
+// cannotSettle returns why there is no time for a pause and another round, or "". The system was
+// last seen to make progress when it had been given the time catchingUp.
+func (f Reads) cannotSettle(catchingUp, pause time.Duration) string {
+	if timeout := f.Limits.CatchUp(true); catchingUp >= limits.MaxSettleTimeouts*timeout {
+		return fmt.Sprintf("the system was still catching up after %d times %s", limits.MaxSettleTimeouts, f.Limits.Describe("Settle", timeout))
+	}
+	if f.Limits.Virtual {
+		return ""
+	}
+	if f.Limits.AtMost(pause, limits.ForCheck+time.Second) < pause {
+		return limits.ErrOutOfTime.Error()
+	}
+	return ""
+}
+
+// round issues every worker's final operations once, and adds them to the history if recorded is set.
+func (f Reads) round(ctx context.Context, recorded bool) (round settle.Result, timedOut bool) {
+	ctx, cancel := context.WithTimeout(ctx, f.Limits.AtMost(f.Limits.Final, limits.ForCheck))
+	defer cancel()
+	round = f.Load.FinalRound(ctx, f.Generator, recorded, max(Patience, 2*f.Limits.Client))
+	timedOut = errors.Is(context.Cause(ctx), context.DeadlineExceeded)
+	if timedOut {
+		f.Logf("the final operations timed out and were stopped")
+	}
+	return round, timedOut
+}

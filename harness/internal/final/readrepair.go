@@ -1,0 +1,69 @@
+package final
+
+import (
+	"context"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+)
+
+// repairReads is how many more rounds of reads get the chance to repair a key. A system may repair in batches, or
+// on only some reads.
+const repairReads = 20
+
+// DetectReadRepair reads the unread keys one by one, outside the history. If that seems to repair one, it gives the
+// system time to repair the others by itself, and records an event if reading repairs one of those too.
+func (f Reads) DetectReadRepair(ctx context.Context, keys []string) {
+	if f.Limits.Claim.Bound(guarantee.CalmForBound) > 0 { // the first final reads must test that bound
+		return
+	}
+	wait, waited := f.Limits.Cache(), false
+	for i, key := range keys {
+		disagree, answered := f.readKey(ctx, key)
+		if !answered {
+			return
+		}
+		if !disagree {
+			continue
+		}
+		if !f.readUntilRepaired(ctx, key) {
+			return
+		}
+		if waited {
+			f.Load.Recorder.Event(history.Event{Type: history.ReadRepair, Detail: key, Took: wait})
+			return
+		}
+		if i == len(keys)-1 || f.cannotSettle(0, 2*wait) != "" {
+			return
+		}
+		f.Logf("reading %s seemed to repair it; leaving other keys unread for %v …", key, wait)
+		resumed, _ := f.Load.Situation.TCPResumed()
+		waited = concurrently.Sleep(ctx, wait+max(resumed-f.Load.Recorder.Now(), 0))
+	}
+}
+
+// readUntilRepaired reports whether the replicas come to agree about a key while it is read again and again.
+func (f Reads) readUntilRepaired(ctx context.Context, key string) bool {
+	for range repairReads {
+		concurrently.Sleep(ctx, MinPause)
+		if disagree, answered := f.readKey(ctx, key); !disagree || !answered {
+			return answered
+		}
+	}
+	return false
+}
+
+// readKey reads a register through every worker, and reports whether the answers differ and whether they came promptly.
+func (f Reads) readKey(ctx context.Context, key string) (disagree, answered bool) {
+	f.Generator = func(int) load.Generator {
+		return once(func(*load.Round, time.Duration, *history.Operation) (load.Step, bool) {
+			return load.Step{Operation: history.Operation{Kind: history.Read, Key: key}}, true
+		})
+	}
+	began := f.Load.Recorder.Now()
+	round, timedOut := f.round(ctx, false)
+	return round.Disagree, !timedOut && ctx.Err() == nil && f.Load.Recorder.Now()-began < Patience
+}

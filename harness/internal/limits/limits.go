@@ -1,0 +1,119 @@
+// Package limits says how long a trial may wait for its system, given the timeouts, the claim, the world and the
+// deadline of the test.
+package limits
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+)
+
+// These are reserved at the end of a trial that has a deadline. Each includes those above it.
+const (
+	ForClosing    = 5 * time.Second
+	ForCheck      = ForClosing + 5*time.Second
+	ForFinalReads = ForCheck + 5*time.Second
+)
+
+const (
+	// Silence is how long a wait may last before the user is told about it.
+	Silence = 2 * time.Second
+	// MaxSettleTimeouts limits the whole wait for a system that keeps making progress, in settle timeouts.
+	MaxSettleTimeouts = 30
+	// ReplicaRetry is how long after the last fault a real replica may stand still. Many reconnect once a minute.
+	ReplicaRetry = 70 * time.Second
+)
+
+const (
+	// These are the default settle timeouts in simulation. Nodes that disagree may have yet to sync. If all
+	// lack an update, only a cache or a batch can still be holding it.
+	virtualSyncTimeout  = 5 * time.Minute
+	virtualCacheTimeout = 90 * time.Second
+	// A trial outlasts a claimed bound only up to these limits.
+	maxOutlasted        = time.Minute
+	maxOutlastedVirtual = time.Hour
+)
+
+// ErrOutOfTime is the reason for cutting a wait short at the deadline.
+var ErrOutOfTime = errors.New("go test is about to reach its -timeout")
+
+// Limits are the limits of one trial.
+type Limits struct {
+	Requested history.Timeouts // A zero field asks for the default.
+	Claim     policy.Policy
+	Virtual   bool      // whether the world has virtual time
+	Deadline  time.Time // zero if there is none
+
+	Start  time.Duration // for a node to start
+	Client time.Duration // for one operation
+	Final  time.Duration // for one round of final operations
+
+	// Describe names a field of Requested, its value, and how the user can change it.
+	Describe func(field string, value time.Duration) string
+}
+
+// AtMost returns the budget, or less if it would not leave the reserve before the deadline.
+func (l Limits) AtMost(budget, reserve time.Duration) time.Duration {
+	if l.Deadline.IsZero() {
+		return budget
+	}
+	return min(budget, time.Until(l.Deadline)-reserve)
+}
+
+// Fits reports whether a wait leaves the reserve before the deadline.
+func (l Limits) Fits(wait, reserve time.Duration) bool { return l.AtMost(wait, reserve) >= wait }
+
+// Settle is how long the final reads are repeated without progress, unless the claim needs longer.
+func (l Limits) Settle() time.Duration { return cmp.Or(l.Requested.Settle, settle.DefaultTimeout) }
+
+// Cache is how long a system may hold an update in a cache or a batch.
+func (l Limits) Cache() time.Duration {
+	if l.Virtual {
+		return cmp.Or(l.Requested.Settle, virtualCacheTimeout)
+	}
+	return l.Settle()
+}
+
+// CatchUp is the settle timeout for a system that lacks updates, and whose nodes may disagree. Idle
+// nodes cost some real time even in simulation, so it is long only if a late update would break the claim.
+func (l Limits) CatchUp(disagree bool) time.Duration {
+	switch {
+	case l.Virtual && disagree && l.NeedsAgreement():
+		return cmp.Or(l.Requested.Settle, virtualSyncTimeout)
+	case l.needsLateUpdates():
+		return l.Cache()
+	}
+	return l.Settle()
+}
+
+// Outlasted returns the claim's longest bound with the given need, or 0 if the trial does not wait for it.
+func (l Limits) Outlasted(need guarantee.Needs) time.Duration {
+	bound, limit := l.Claim.Bound(need), maxOutlasted
+	if l.Virtual {
+		limit = maxOutlastedVirtual
+	}
+	if bound > limit || l.Requested.Settle != 0 {
+		return 0
+	}
+	return bound
+}
+
+// NeedsAgreement reports whether the claim allows a replica to lag, but not to stay behind.
+func (l Limits) NeedsAgreement() bool {
+	return l.Claim.Needs(guarantee.Agreement) || l.needsLateUpdates()
+}
+
+// needsLateUpdates reports whether the claim allows updates to be late, but not to be lost.
+func (l Limits) needsLateUpdates() bool {
+	return slices.ContainsFunc([]anomaly.Name{anomaly.StaleRead, anomaly.OutOfOrder, anomaly.WrongCount}, l.Claim.Allows) && !l.AllowsLoss()
+}
+
+// AllowsLoss reports whether the claim allows lost commits. One with an isolation level is taken to be about transactions.
+func (l Limits) AllowsLoss() bool { return l.Claim.AllowsLoss(len(l.Claim.Levels()) > 0) }

@@ -1,0 +1,65 @@
+package limits
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+)
+
+func claiming(guarantees ...string) policy.Policy {
+	return policy.Of(history.Claim{Guarantees: guarantees})
+}
+
+func TestDeadlineLeavesTheReserve(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := Limits{Deadline: time.Now().Add(time.Minute)}
+		if got := l.AtMost(time.Hour, ForFinalReads); got != 45*time.Second {
+			t.Errorf("got %v of an hour, want 45s", got)
+		}
+		if !l.Fits(50*time.Second, ForCheck) || l.Fits(51*time.Second, ForCheck) {
+			t.Error("the longest wait that fits is not 50s")
+		}
+		if !(Limits{}).Fits(time.Hour, ForFinalReads) {
+			t.Error("an hour does not fit without a deadline")
+		}
+	})
+}
+
+func TestCatchUp(t *testing.T) {
+	lagging := policy.Of(history.Claim{Allow: []string{"stale read"}})
+	for name, c := range map[string]struct {
+		limits   Limits
+		disagree bool
+		want     time.Duration
+	}{
+		"real time":         {Limits{Claim: lagging}, true, 10 * time.Second},
+		"linearizable":      {Limits{Virtual: true}, true, 10 * time.Second},
+		"replicas disagree": {Limits{Virtual: true, Claim: lagging}, true, 5 * time.Minute},
+		"all lack updates":  {Limits{Virtual: true, Claim: lagging}, false, 90 * time.Second},
+		"requested":         {Limits{Virtual: true, Claim: lagging, Requested: history.Timeouts{Settle: time.Second}}, true, time.Second},
+	} {
+		if got := c.limits.CatchUp(c.disagree); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestOutlasted(t *testing.T) {
+	for name, c := range map[string]struct {
+		limits Limits
+		want   time.Duration
+	}{
+		"short":           {Limits{Claim: claiming("converges within 5s")}, 5 * time.Second},
+		"long":            {Limits{Claim: claiming("converges within 2m")}, 0},
+		"long, simulated": {Limits{Claim: claiming("converges within 2m"), Virtual: true}, 2 * time.Minute},
+		"fixed timing":    {Limits{Claim: claiming("converges within 5s"), Requested: history.Timeouts{Settle: time.Second}}, 0},
+	} {
+		if got := c.limits.Outlasted(guarantee.CalmForBound); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
