@@ -3,6 +3,7 @@ module github.com/rashomon-io/rashomon/benchmarks/upstream
 go 1.26.0
 
 require (
+	github.com/go-zookeeper/zk v1.0.4
 	github.com/nats-io/nats-server/v2 v2.15.3
 	github.com/nats-io/nats.go v1.56.0
 	github.com/seaweedfs/raft v1.2.4
