@@ -1,3 +1,3 @@
-// Package etcd reproduces a race in the lease expiry of etcd v3.7.4. It has a benchmark and no test, because
-// the public API cannot force the order of the race.
+// Package etcd reproduces two bugs of etcd v3.7.4. The loss of a snapshot has a test. The early expiry of a lease
+// has only a benchmark, because the public API cannot force the order of its race.
 package etcd

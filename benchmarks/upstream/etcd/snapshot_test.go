@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -50,7 +51,7 @@ func TestLostRenameSkipsSnapshot(t *testing.T) {
 			if got := countKeys(ctx, t, follower); got != missed {
 				t.Fatalf("after the snapshot, the follower has %d of %d keys", got, missed)
 			}
-			time.Sleep(time.Second) // the old database is closed in the background
+			waitUntilClosed(ctx, t, old) // the member closes its old database in the background
 			follower.kill()
 
 			snapshots, err := filepath.Glob(filepath.Join(snap, "*-*.snap")) // TERM-INDEX.snap
@@ -79,6 +80,23 @@ func countKeys(ctx context.Context, t *testing.T, m *member) int64 {
 		}
 		if ctx.Err() != nil {
 			t.Fatalf("the member does not answer: %v", err)
+		}
+	}
+}
+
+// waitUntilClosed waits until no member holds the lock of a database file.
+func waitUntilClosed(ctx context.Context, t *testing.T, db string) {
+	t.Helper()
+	file, err := os.Open(db)
+	must(t, err)
+	defer file.Close()
+	for ; ; time.Sleep(50 * time.Millisecond) {
+		err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		if err == nil {
+			return
+		}
+		if ctx.Err() != nil {
+			t.Fatalf("the member does not close its old database: %v", err)
 		}
 	}
 }
