@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -174,20 +175,20 @@ func printCorpusRow(row []rivalry) {
 		100*memories[len(hard)-1], 100*memories[len(hard)/2])
 }
 
-// printCorpusLosses lists the hard histories on which an aim is missed, and the others on
-// which the checker is noticeably slower.
+// printCorpusLosses prints a table of the hard histories on which an aim is missed. It then
+// lists the others on which the checker is noticeably slower.
 func printCorpusLosses(all []rivalry) {
 	const noticeable = 10 * time.Millisecond
+	var slower []string
+	fmt.Println("\n| Model | History on which the aim is missed | Checker | Porcupine |")
+	fmt.Println("|---|---|---|---|")
 	for _, r := range xslices.Filter(all, rivalry.decided) {
-		var label string
 		switch {
 		case r.hard() && !r.meetsAims():
-			label = "aim missed"
+			fmt.Printf("| %s | %s/%s | %v | %v |\n", r.way.name, r.group, r.name, r.ours, r.theirs)
 		case r.ours.time > r.theirs.time+noticeable:
-			label = "slower"
-		default:
-			continue
+			slower = append(slower, fmt.Sprintf("slower: %s, %s/%s: %v; Porcupine %v", r.way.name, r.group, r.name, r.ours, r.theirs))
 		}
-		fmt.Printf("%s: %s, %s/%s: %v; Porcupine %v\n", label, r.way.name, r.group, r.name, r.ours, r.theirs)
 	}
+	fmt.Println(strings.Join(slower, "\n"))
 }

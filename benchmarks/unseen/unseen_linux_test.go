@@ -9,22 +9,23 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/goccy/go-yaml"
-
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 var (
-	commandPath = flag.String("command", "", "the rashomon binary to measure, which must have the patched runtime (default: this checkout's)")
-	baseline    = flag.String("baseline", "", "another such binary, with which BenchmarkSpeed compares")
-	budget      = flag.Duration("budget", 90*time.Second, "processor time for each bug")
-	firstSeed   = flag.Int("seed", 1, "first seed")
+	commandPath  = flag.String("command", "", "the rashomon binary to measure, which must have the patched runtime (default: this checkout's)")
+	baseline     = flag.String("baseline", "", "another such binary, with which BenchmarkSpeed compares")
+	budget       = flag.Duration("budget", 90*time.Second, "processor time for each bug")
+	firstSeed    = flag.Int("seed", 1, "first seed")
+	correctSeeds = flag.Int("correct-seeds", 200, "number of seeds for each correct store")
 )
 
 var stores = []string{"raft", "paxos"}
@@ -127,24 +128,48 @@ func execute(t testing.TB, binary string, args ...string) (output string, took t
 	return string(text), run.ProcessState.UserTime() + run.ProcessState.SystemTime()
 }
 
-// BenchmarkHunt hunts each bug once. Run it with -benchtime 1x -timeout 0.
+// BenchmarkHunt hunts each bug once, and each correct store, and prints a table. Run it with -benchtime 1x -timeout 0.
 func BenchmarkHunt(b *testing.B) {
 	binary := command(b)
+	rows := []string{"| Store | Bugs found | Median CPU s of those | Missed | False alarms |", "|---|---|---|---|---|"}
 	for _, store := range append([]string{"apstore"}, stores...) {
-		file, bugs := bugsOf(b, store)
-		b.Run(store, func(b *testing.B) {
-			// The first run compiles the store, which does not count.
-			if output, _ := execute(b, binary, "run", file, "--nemesis=none", "--duration=1s"); !strings.Contains(output, "PASS: ") {
-				b.Fatal(output)
-			}
-			for _, bug := range bugs {
-				b.Run(bug, func(b *testing.B) {
-					found, took := hunt(b, binary, file+":bug="+bug)
-					b.Log(found)
-					b.ReportMetric(float64(min(len(found), 1)), "found")
-					b.ReportMetric(took.Seconds(), "cpu-s")
-				})
+		b.Run(store, func(b *testing.B) { rows = append(rows, huntStore(b, binary, store)) })
+	}
+	fmt.Println(strings.Join(rows, "\n"))
+}
+
+// huntStore returns the store's row of the table.
+func huntStore(b *testing.B, binary, store string) string {
+	file, bugs := bugsOf(b, store)
+	// The first run compiles the store, which does not count.
+	if output, _ := execute(b, binary, "run", file, "--nemesis=none", "--duration=1s"); !strings.Contains(output, "PASS: ") {
+		b.Fatal(output)
+	}
+	var times []time.Duration
+	var missed []string
+	for _, bug := range bugs {
+		b.Run(bug, func(b *testing.B) {
+			found, took := hunt(b, binary, file+":bug="+bug)
+			b.Log(found)
+			b.ReportMetric(float64(min(len(found), 1)), "found")
+			b.ReportMetric(took.Seconds(), "cpu-s")
+			if found == "" {
+				missed = append(missed, "`"+bug+"`")
+			} else {
+				times = append(times, took)
 			}
 		})
 	}
+	median, alarms := "", "not run"
+	if slices.Sort(times); len(times) > 0 {
+		median = fmt.Sprintf("%.0f", (times[(len(times)-1)/2]+times[len(times)/2]).Seconds()/2)
+	}
+	b.Run("correct", func(b *testing.B) {
+		output, _ := execute(b, binary, "hunt", file, fmt.Sprint("--seed=", *firstSeed), fmt.Sprint("--seeds=", *correctSeeds), "--parallel=1", "--keep-going")
+		if !strings.Contains(output, "PASS: ") {
+			b.Fatal(output)
+		}
+		alarms = fmt.Sprintf("none in %d seeds", *correctSeeds)
+	})
+	return fmt.Sprintf("| `%s` | %d of %d | %s | %s | %s |", store, len(times), len(times)+len(missed), median, strings.Join(missed, ", "), alarms)
 }
