@@ -162,6 +162,7 @@ func TestExcerpt(t *testing.T) {
 		"buried":     {numbered.String() + "ERR no\n" + numbered.String(), "", "0 | 1 | 2 | 3 | 4 | … | ERR no | … | 16 | 17 | 18 | 19"},
 		"panic":      {"a\npanic: boom\n" + numbered.String(), "", "panic: boom | 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8"},
 		"wide":       {"x" + strings.Repeat("é", quotedBytes), "", "x" + strings.Repeat("é", quotedBytes/2-1)},
+		"colored":    {"\x1b[1;36mINFO\x1b[0m a\n", "", "INFO a"},
 		"not UTF-8":  {"a\xffb\n", "", "a�b"},
 		"end marker": {"unfinished--- n1 killed, now ---\n", "", "unfinished"},
 	} {
