@@ -115,7 +115,7 @@ func live(ctx context.Context, standstill time.Duration, f func(ctx context.Cont
 			if working := culprits.filter(goroutine.works); len(working) > 0 && still == busy {
 				return fmt.Errorf("the simulation is stuck because virtual time cannot advance: %s; computation takes no virtual time, so a loop must sleep or block", working)
 			} else if len(working) == 0 && len(culprits) > 0 && still > 0 {
-				return fmt.Errorf("the simulation is stuck because virtual time cannot advance: %s; a node must not block on anything outside the simulation, such as a real socket, or hold a mutex while it waits (use Program.Main for a node that calls package net)", culprits)
+				return fmt.Errorf("the simulation is stuck because virtual time cannot advance: %s; a node or client must not block on anything outside the simulation, such as a real socket or a channel made during package initialization, or hold a mutex while it waits (use Program.Main for a node that calls package net)", culprits)
 			}
 		}
 	}
