@@ -12,8 +12,8 @@ import (
 )
 
 // TestLibraryStaysLeaderless documents a liveness bug in hashicorp/raft, using only its public API, its
-// in-memory transport and stores, and its default configuration. See docs/results/published-bugs.md. The cases
-// that want no leader fail once the library is fixed.
+// in-memory transport and stores, and its default configuration. See docs/results/reports/hashicorp-raft.md.
+// The cases that want no leader fail once the library is fixed.
 func TestLibraryStaysLeaderless(t *testing.T) {
 	for _, c := range []struct {
 		name       string

@@ -12,8 +12,8 @@ import (
 )
 
 // TestLibraryAppliesUncommittedEntry documents a safety bug in hashicorp/raft, using only its public API and
-// its default configuration. The library itself builds every message. See docs/results/published-bugs.md. The
-// first case fails once the library is fixed.
+// its default configuration. The library itself builds every message. See docs/results/reports/hashicorp-raft.md.
+// The first case fails once the library is fixed.
 func TestLibraryAppliesUncommittedEntry(t *testing.T) {
 	for _, c := range []struct {
 		name  string
