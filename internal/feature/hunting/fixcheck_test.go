@@ -33,5 +33,11 @@ func TestCheckRunsTheNeighboursOfASavedFailure(t *testing.T) {
 	if err := os.WriteFile(saved[0], []byte(`{"version": 1, "seed": 1, "replayed": {"failed": 1, "runs": 2}}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run("STORE_BUG=nosync go test -run TestStore", false, "a fix is not confirmed: similar runs failed in 1 of 2 before, 0 of 16 now", "delete testdata/")
+	run("STORE_BUG=nosync go test -run TestStore -timeout 0", false, "a fix is not confirmed: similar runs failed in 1 of 2 before, 0 of 16 now", "delete testdata/")
+
+	// With a time limit, the test goes on beyond the 24 runs that these counts would allow.
+	if err := os.WriteFile(saved[0], []byte(`{"version": 1, "seed": 1, "replayed": {"failed": 2, "runs": 3}}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	run("go test -v -run TestStore -rashomon.seeds 2 -timeout 1h", true, "the fix is confirmed: similar runs failed in 2 of 3 before, 0 of ")
 }

@@ -153,8 +153,8 @@ func (t Tally) passesNeeded(limit int) int {
 	return sort.Search(limit, t.ConfirmedBy)
 }
 
-// TestRuns returns the most similar runs that a test runs. It is a number and not a time, so that the test's result does not
-// depend on the speed of the machine.
+// TestRuns returns the most similar runs that a test runs after sufficient counts. It is a number and not a time, so that the
+// test's result does not depend on the speed of the machine.
 func (t Tally) TestRuns() int { return min(testRunsFactor*t.Runs, MaxRuns) }
 
 // A Check compares similar runs before and after a change.

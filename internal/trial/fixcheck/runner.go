@@ -30,7 +30,7 @@ const (
 	realTimeRuns = 2
 )
 
-// MaxCountTime is the longest limit of [Runner.Count].
+// MaxCountTime is the limit of [Runner.Count] if the user has set none.
 const MaxCountTime = 2 * time.Minute
 
 // Failures returns the violations with which a run counts as failing, the foremost first. Only is as in a [Record].
@@ -121,7 +121,7 @@ func (r Runner) Count(ctx context.Context, record *Record, usual, limit time.Dur
 	r.loop(ctx, record, earlier, func(started int) (redrawn, more bool) {
 		best, took := record.Best(), time.Since(began)
 		hopeless := best.Failed == 0 && started >= 2*probeRuns
-		late := took > usual && record.Sufficient() || took > 4*usual && hopeless || took > min(limit, MaxCountTime)
+		late := took > usual && record.Sufficient() || took > 4*usual && hopeless || took > limit
 		if best.Runs+running >= usualRuns && best.Failed >= enoughFailures || started >= maxCountedRuns || started > earlier && late {
 			return false, false
 		}
@@ -150,6 +150,8 @@ func countingStatus(t Tally) string {
 
 // Check runs similar runs until one fails, the fix is confirmed, most have run, or the limit has passed. If the record
 // has no counts, it runs a fixed number of both kinds instead.
+//
+// If most runs are too few to confirm the fix and ctx has a deadline, as in a test, more follow in the time that is left.
 func (r Runner) Check(ctx context.Context, before Record, most int, limit time.Duration) Check {
 	check, began := Check{Before: before.Best(), Uncounted: !before.Counted()}, time.Now()
 	switch {
@@ -160,12 +162,17 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 	case !check.Before.ConfirmedBy(most) && !r.UseAllTime: // no number of passes would do, but a failure still decides
 		most = min(most, max(check.Before.Runs, usualRuns))
 	}
+	spare := spareTime(ctx)
+	if check.Uncounted || check.Before.ConfirmedBy(most) {
+		spare = 0
+	}
 	check.planned = check.Before.passesNeeded(most)
 	thin, unchecked := 0, slices.Clone(r.Promised)
 	r.loop(ctx, &before, 0, func(started int) (redrawn, more bool) {
 		took, decided := time.Since(began), check.Failure != "" || check.Before.ConfirmedBy(started-check.Undecided)
 		done := decided && (started >= min(check.Before.Runs, usualRuns) || took > moreRunsLimit || check.Now.Failed >= maxCheckFailures)
-		done = done || started >= most || started > 0 && took > limit || check.Undecided > max(check.Now.Runs, probeRuns)
+		enough := started >= most && (took >= spare || started >= MaxRuns)
+		done = done || enough || started > 0 && took > limit || check.Undecided > max(check.Now.Runs, probeRuns)
 		return before.redrawnIsBetter() || check.Uncounted && started%2 == 1, !done
 	}, func(_ bool, o Outcome) (keep bool) {
 		if !o.Decided() {
@@ -191,6 +198,15 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 	}
 	check.Interrupted = ctx.Err() != nil
 	return check
+}
+
+// spareTime returns three quarters of the time until the context's deadline, or 0 without one. Later tests need the rest.
+func spareTime(ctx context.Context) time.Duration {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return 0
+	}
+	return time.Until(deadline) / 4 * 3
 }
 
 // AlwaysChecked reports whether the passing replay of a run is followed by a check even if nothing was counted. That is

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -85,6 +86,36 @@ func TestACheckThatCannotConfirmMayUseAllTime(t *testing.T) {
 		if check := runner.Check(t.Context(), Record{Replayed: Tally{1, 50}}, MaxRuns, time.Hour); !strings.Contains(check.String(), want) {
 			t.Errorf("UseAllTime is %v: got %q, want %q", useAll, check, want)
 		}
+	}
+}
+
+func TestAnUndecidedCheckUsesTheTimeBeforeADeadline(t *testing.T) {
+	for _, test := range []struct {
+		before  Tally
+		left    time.Duration
+		failing uint64 // a seed
+		want    string
+	}{
+		{Tally{2, 50}, 12 * time.Minute, 0, "not confirmed: similar runs failed in 2 of 50 before, 0 of 540 now"},
+		{Tally{2, 50}, 12 * time.Minute, 70, "it is not fixed"},
+		{Tally{2, 50}, time.Hour, 0, "the fix is confirmed"},
+		{Tally{2, 50}, time.Minute, 0, "0 of 50 now"},
+		{Tally{1, 50}, 24 * time.Hour, 0, "0 of 5000 now"},
+		{Tally{20, 50}, time.Hour, 0, "the fix is confirmed: similar runs failed in 20 of 50 before, 0 of 33 now"},
+		{Tally{}, time.Hour, 0, "0 of 100 similar runs failed"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), test.left)
+			defer cancel()
+			runner, _ := scripted(func(_ bool, seed uint64) bool {
+				time.Sleep(time.Second)
+				return seed == test.failing
+			})
+			check := runner.Check(ctx, Record{Replayed: test.before}, test.before.TestRuns(), history.Never)
+			if !strings.Contains(check.String(), test.want) {
+				t.Errorf("with %v left: got %q, want %q", test.left, check, test.want)
+			}
+		})
 	}
 }
 
