@@ -36,6 +36,10 @@ It also counts how often similar runs fail, so that "NAME run --replay DIR" can
 confirm a fix. Run it before you change the code. Ctrl-C concludes from the
 continuations so far.
 
+--for limits all of these steps, and continuations get at least half of it. Builds do
+not count, and the first replay always finishes. If replays are too slow for the limit,
+the result says which one should suffice.
+
 The exit code is 0 if there is a decisive window and 2 if there is no clear answer.`),
 		Example: c.example(`  NAME explain runs/latest
   NAME explain runs/latest --anomaly "lost commit" --for 10m`),
@@ -75,8 +79,12 @@ func (c Command) similarRuns(command *cobra.Command, dir string, similar fixchec
 	if similar.Counted() {
 		text = similar.Best().String() + " fail"
 	}
-	if !similar.Sufficient() && command.Context().Err() != nil {
+	switch {
+	case similar.Sufficient():
+	case command.Context().Err() != nil:
 		text += fmt.Sprintf("; before you change the code, count more with: %s", shell([]string{c.Name, "explain", dir}))
+	default:
+		text += "; to confirm a fix, first count more with explain and a longer --for"
 	}
 	return text
 }

@@ -2,6 +2,8 @@ package failedrun
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -22,8 +24,19 @@ import (
 // DefaultExplainLimit is the default time limit of [Run.Explain].
 const DefaultExplainLimit = 5 * time.Minute
 
-// The search for the needed events may take one part in causeShare of that time, and explainReplays.
-const causeShare, explainReplays = 3, 600
+// The parts of that limit. Continuations come first, and get at least half of the time.
+const (
+	// One part in reportShare is kept for stopping the replays and writing the report.
+	reportShare = 50
+	// One part in countingShare is kept for similar runs, if too few of them have failed.
+	countingShare = 6
+	// The search for the needed events may take one part in causeShare, and from minCauseReplays to maxCauseReplays.
+	causeShare, minCauseReplays, maxCauseReplays = 4, 10, 600
+	// A trace takes about as long as traceReplays plain replays.
+	traceReplays = 2
+	// A search needs about usualContinuations to locate a sharp jump.
+	usualContinuations = 60
+)
 
 // briefCatchUp is how long a continuation waits for its replicas. Those that have diverged may never catch up, and the whole
 // wait would cost more than the rest of the run.
@@ -51,69 +64,148 @@ func (c *Case) withoutWaits(at time.Duration) time.Duration {
 // Slot returns the resolution with which an explanation records when code runs. What follows the violation is in the last slot.
 func (c *Case) Slot() time.Duration { return c.withoutWaits(c.At())/(codecoverage.NumSlots-2) + 1 }
 
-// explain searches for the moment at which a simulated case's violation became likely, and writes the explanation and its
-// trace to the run directory. It starts no continuation that would probably end after the limit. If the context ends, it
-// concludes from what it has.
-func (r *replayers) explain(c *Case, limit time.Duration) (history.Explanation, error) {
-	if _, err := r.pool.Prepare(spec.Trial{Replay: c.Run.Dir}); err != nil { // aging is outside the limit
+// Explain searches for the moment at which the violation became likely, and saves that with its trace. If the run's counts
+// could not confirm a fix, it also adds to them. The explanation's Version is zero unless it was saved.
+//
+// All replays end within the limit, except for the first, which shows how much time the others need. Builds and aging do
+// not count. If the context ends, Explain concludes from what it has.
+func (r *Run) Explain(limit time.Duration) (history.Explanation, error) {
+	c, replayers, err := r.inspect()
+	if err != nil {
 		return history.Explanation{}, err
+	}
+	x, err := newExplainer(replayers, c, limit)
+	if err != nil {
+		return history.Explanation{}, err
+	}
+	timer := time.AfterFunc(time.Until(x.end), func() { replayers.stop(errOutOfTime) })
+	defer func() {
+		if !timer.Stop() { // a later step starts new ones
+			replayers.close()
+			r.replayers = nil
+		}
+	}()
+	var counting time.Duration
+	if !r.Similar.Sufficient() {
+		counting = limit / countingShare
+	}
+	explanation, err := x.explain(counting)
+	if explanation.Version == 0 {
+		return explanation, err
+	}
+	if counting > 0 && err == nil && x.fits(x.end) {
+		err = r.Count(counting/2, time.Until(x.end))
+	}
+	return explanation, errors.Join(err, r.report())
+}
+
+// errOutOfTime is the cause with which the limit of [Run.Explain] stops the replayers.
+var errOutOfTime = errors.New("the time limit has passed")
+
+// newExplainer replays a simulated case once, to learn which code it runs and how long a replay takes.
+func newExplainer(r *replayers, c *Case, limit time.Duration) (*explainer, error) {
+	if _, err := r.pool.Prepare(spec.Trial{Replay: c.Run.Dir}); err != nil { // aging is outside the limit
+		return nil, err
 	}
 	began := time.Now()
 	x := &explainer{
-		replayers: r, c: c, slot: c.Slot(),
+		replayers: r, c: c, slot: c.Slot(), limit: limit, end: began.Add(limit - limit/reportShare),
 		search: search{length: c.withoutWaits(c.Length()), end: c.withoutWaits(c.At()), random: rand.New(rand.NewPCG(c.Run.Manifest.Seed, 0))},
 	}
 	outcome, err := r.replayExactly(c, inspect.Plan{Slot: x.slot})
 	if err != nil {
-		return history.Explanation{}, err
+		return nil, err
 	}
+	defer outcome.Discard()
 	original, err := codecoverage.ReadTimeline(outcome.Dir)
-	outcome.Discard()
 	if err != nil {
-		return history.Explanation{}, err
+		return nil, err
 	}
-	if x.planned, err = c.planned(); err != nil {
-		return history.Explanation{}, err
-	}
+	x.firstTook = time.Since(began)
 	x.ranking = newRanking(original, x.slot, x.search.end)
-	x.deadline = began.Add(limit - 2*time.Since(began)) // for the last continuation and the trace
-	found, known := cause.Read(c.Run.Dir).Find(c.Violation)
-	if !known || found.Undecided > 0 || slices.ContainsFunc(found.Events, func(e cause.Event) bool { return !e.Needed }) {
-		if found, err = r.examine(c, budget{explainReplays, limit / causeShare}); err != nil {
-			return history.Explanation{}, err
-		}
+	x.planned, err = c.planned()
+	return x, err
+}
+
+// explain runs the search, and writes the explanation and its trace to the run directory. It leaves the spare time
+// unused, unless the continuations would then get less than half.
+func (x *explainer) explain(spare time.Duration) (history.Explanation, error) {
+	left := time.Until(x.end)
+	x.continueUntil(time.Now().Add(min(max(left/2, 2*x.firstTook), left)))
+	deadline := x.end.Add(-spare - traceReplays*x.replayTime())
+	found, err := x.neededEvents(min(x.limit/causeShare, time.Until(deadline)))
+	if err != nil && x.ctx.Err() == nil {
+		return history.Explanation{}, err
 	}
-	hide := r.progress.Show(x.status)
-	var all sync.WaitGroup
-	for range r.parallel {
-		all.Go(func() {
-			for r.ctx.Err() == nil && x.step() {
-			}
-		})
-	}
-	all.Wait()
+	x.continueUntil(deadline)
 	x.takeResults(0)
-	hide()
 	if len(x.search.samples) == 0 && x.firstErr != nil {
 		return history.Explanation{}, fmt.Errorf("cannot continue the run: %w", x.firstErr)
 	}
+	if x.ctx.Err() != nil && !errors.Is(context.Cause(x.ctx), errOutOfTime) {
+		earlier, err := ReadExplanation(x.c.Run.Dir)
+		if len(x.search.samples) == 0 || err == nil && earlier.Unclear == "" { // an interrupted search knows less
+			return history.Explanation{}, x.ctx.Err()
+		}
+	}
+	e := x.conclude(found)
+	if err := history.WriteJSON(filepath.Join(x.c.Run.Dir, history.ExplanationFile), e); err != nil || !x.fits(x.end) {
+		return e, err
+	}
+	if _, err := x.trace(x.c, e.Window()...); x.ctx.Err() == nil {
+		return e, err
+	}
+	return e, nil
+}
+
+// neededEvents returns the events that the violation needs. It searches for them if they are uncertain, and if the time
+// allows a better search than the one that the run has had.
+func (x *explainer) neededEvents(allowed time.Duration) (cause.Cause, error) {
+	found, known := cause.Read(x.c.Run.Dir).Find(x.c.Violation)
+	uncertain := found.Undecided > 0 || slices.ContainsFunc(found.Events, func(e cause.Event) bool { return !e.Needed })
+	allowed -= (traceReplays + 1) * x.replayTime() // the search begins with a trace, and finishes its last replays
+	improves := !known || uncertain && allowed > briefBudget.time
+	if !improves || allowed*time.Duration(x.parallel) < minCauseReplays*x.replayTime() {
+		return found, nil
+	}
+	better, err := x.examine(x.c, budget{maxCauseReplays, allowed})
+	if err != nil || x.ctx.Err() != nil {
+		return found, err
+	}
+	return better, nil
+}
+
+// conclude returns what the continuations and the needed events show.
+func (x *explainer) conclude(found cause.Cause) history.Explanation {
 	e := x.search.conclude()
-	e.Version, e.Anomaly = fileversion.Explanation, string(c.Violation.Anomaly)
+	e.Version, e.Anomaly = fileversion.Explanation, string(x.c.Violation.Anomaly)
 	if e.Unclear == "" {
 		e.Lines = x.ranking.rank(x.search.evidence(e))
 	}
 	e.Lines = x.ranking.withEvents(e.Lines, found.Events)
 	if e.Unclear == "" {
 		x.search.setWindow(&e, e.Lines, x.slot)
+		return e
 	}
-	if earlier, err := ReadExplanation(c.Run.Dir); err == nil && earlier.Unclear == "" && r.ctx.Err() != nil {
-		return history.Explanation{}, r.ctx.Err() // an interrupted search knows less
+	if x.completed == 0 {
+		e.Unclear = "not even one continuation fits in the time limit"
+	} else if len(x.search.samples) < x.completed && len(x.search.samples) < surveySamples { // the search has begun again
+		e.Unclear = fmt.Sprintf("only %d continuations were run; allow more time", x.completed)
 	}
-	err = history.WriteJSON(filepath.Join(c.Run.Dir, history.ExplanationFile), e)
-	if err == nil && r.ctx.Err() == nil {
-		_, err = r.trace(c, e.Window()...)
+	rounds := time.Duration((usualContinuations + x.parallel - 1) / x.parallel)
+	enough := 2 * (1 + traceReplays + rounds) * x.replayTime()
+	if !x.finished && enough > x.limit {
+		e.Unclear += fmt.Sprintf(" (a replay takes %.1f s, so --for %s should suffice)", x.replayTime().Seconds(), roundedUp(enough))
 	}
-	return e, err
+	return e
+}
+
+// roundedUp returns a duration in whole seconds or minutes.
+func roundedUp(d time.Duration) string {
+	if d < 2*time.Minute {
+		return fmt.Sprintf("%ds", d/time.Second+1)
+	}
+	return fmt.Sprintf("%dm", d/time.Minute+1)
 }
 
 // ReadExplanation reads the explanation of a run directory.
@@ -128,20 +220,50 @@ func ReadExplanation(dir string) (e history.Explanation, err error) {
 // finishes in time therefore does not depend on which continuations were faster.
 type explainer struct {
 	*replayers
-	c        *Case
-	planned  *history.Run // what is abridged
-	slot     time.Duration
-	ranking  *ranking
-	deadline time.Time
+	c       *Case
+	planned *history.Run // what is abridged
+	slot    time.Duration
+	ranking *ranking
+
+	limit     time.Duration
+	end       time.Time     // of all replays
+	firstTook time.Duration // the replay of the original
 
 	choosing sync.Mutex // guards the next three
 	pending  []chan result
 	seeds    uint64
-	finished bool
+	finished bool // the search needs no more continuations
 
-	mu       sync.Mutex // guards the rest
-	search   search
-	firstErr error
+	mu        sync.Mutex // guards the rest
+	search    search
+	firstErr  error
+	completed int
+	took      time.Duration // the sum for the completed continuations
+}
+
+// replayTime estimates how long the next replay takes. Those that run side by side may be slower than the first.
+func (x *explainer) replayTime() time.Duration {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return max(x.firstTook, x.took/time.Duration(max(x.completed, 1)))
+}
+
+// fits reports whether a replay that starts now will probably end by a deadline.
+func (x *explainer) fits(deadline time.Time) bool {
+	return x.ctx.Err() == nil && x.replayTime() <= time.Until(deadline)
+}
+
+// continueUntil runs continuations for as long as they are needed and fit.
+func (x *explainer) continueUntil(deadline time.Time) {
+	defer x.progress.Show(x.status)()
+	var all sync.WaitGroup
+	for range x.parallel {
+		all.Go(func() {
+			for x.step(deadline) {
+			}
+		})
+	}
+	all.Wait()
 }
 
 // minLag is the least number of continuations that may run at once. More than there are cores keeps those busy.
@@ -155,17 +277,21 @@ type result struct {
 	err      error
 }
 
-// step runs one continuation, and reports whether more are needed.
-func (x *explainer) step() bool {
+// step runs one continuation, and reports whether there was one to run.
+func (x *explainer) step(deadline time.Time) bool {
 	x.choosing.Lock()
 	if !x.finished {
 		x.takeResults(max(minLag, 2*x.parallel) - 1)
 	}
+	if x.finished || !x.fits(deadline) {
+		x.choosing.Unlock()
+		return false
+	}
 	x.mu.Lock()
 	next, needed := x.search.next()
 	x.mu.Unlock()
-	x.finished = x.finished || !needed || time.Now().After(x.deadline)
-	if x.finished {
+	if !needed {
+		x.finished = true
 		x.choosing.Unlock()
 		return false
 	}
@@ -205,8 +331,16 @@ func (x *explainer) run(next continuation, seed uint64) result {
 	} else {
 		plan.Seed, plan.At, plan.End = seed, next.at, next.end
 	}
+	began := time.Now()
 	outcome := x.pool.Inspect(spec.Trial{Replay: dir}, &plan)
 	defer outcome.Discard()
+	if x.ctx.Err() != nil {
+		return result{}
+	}
+	x.mu.Lock()
+	x.completed++
+	x.took += time.Since(began)
+	x.mu.Unlock()
 	timeline, err := codecoverage.ReadTimeline(outcome.Dir)
 	r, first := result{continuation: next, err: cmp.Or(outcome.Err, err)}, history.Never
 	judged := judge(outcome, x.c.only)
@@ -214,7 +348,7 @@ func (x *explainer) run(next continuation, seed uint64) result {
 		at := cmp.Or(v.At(), history.Never)
 		r.violated, first = append(r.violated, at), min(first, at)
 	}
-	r.decided = judged.Decided() && err == nil && x.ctx.Err() == nil
+	r.decided = judged.Decided() && err == nil
 	r.ran = x.ranking.compact(timeline, first)
 	return r
 }
@@ -222,5 +356,5 @@ func (x *explainer) run(next continuation, seed uint64) result {
 func (x *explainer) status() string {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return fmt.Sprintf("explaining: %s (at most %.0f s left)", x.search.status(), max(time.Until(x.deadline), 0).Seconds())
+	return fmt.Sprintf("explaining: %s (at most %.0f s left)", x.search.status(), max(time.Until(x.end), 0).Seconds())
 }

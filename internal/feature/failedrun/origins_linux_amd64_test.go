@@ -187,9 +187,14 @@ func (o origin) act(t *testing.T, c checkout) {
 	again := regexp.MustCompile(`(?m)^report +(.*)/report.html`).FindStringSubmatch(c.run(t, 0, "rashomon shrink --for 1s --test "+run, `similar runs +\d+ of \d+ fail`))[1]
 	c.find(t, again+"/trace.json", "none")
 
-	// As an interrupted count leaves it:
-	must(t, os.WriteFile(filepath.Join(c.dir, run, "neighbours.json"), []byte(`{"version": 1, "seed": 1, "replayed": {"failed": 2, "runs": 5}}`), 0o600))
-	c.run(t, -1, "rashomon explain --for 2s "+run, `similar runs +([4-9]|\d\d+) of \d+ fail`)
+	// Only an explanation that has time to finish is certain to complete a count that was interrupted after two failures.
+	limit, failed := "2s", 5
+	if o.nightly {
+		limit, failed = "1h", 2
+	}
+	counts := fmt.Appendf(nil, `{"version": 1, "seed": 1, "replayed": {"failed": %d, "runs": 5}}`, failed)
+	must(t, os.WriteFile(filepath.Join(c.dir, run, "neighbours.json"), counts, 0o600))
+	c.run(t, -1, "rashomon explain --for "+limit+" "+run, `similar runs +([4-9]|\d\d+) of \d+ fail`)
 	c.find(t, run+"/explanation.json", "none")
 	c.run(t, 0, `printf 'continue\nquit\n' | rashomon debug `+again, "has had the recorded history")
 

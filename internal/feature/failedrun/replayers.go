@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inputs"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -24,26 +25,40 @@ import (
 // replayers are the processes that replay a case. Their target may have changed since it was recorded.
 type replayers struct {
 	ctx      context.Context
-	pool     *worker.Pool
+	stop     context.CancelCauseFunc // ends ctx, and with it all replays
+	pool     workers
 	repeats  bool
 	virtual  bool
 	parallel int
 	progress *live.Display
 }
 
+// workers are the methods of a [worker.Pool] that replayers use.
+type workers interface {
+	Prepare(spec.Trial) (aging.Plan, error)
+	Inspect(spec.Trial, *inspect.Plan) pool.Outcome
+	TempDir() (string, error)
+	Close() error
+}
+
 // start returns replayers for runs like the manifest's, which must be closed. They stop when ctx ends.
 func start(ctx context.Context, binary pool.Binary, m history.Manifest, progress io.Writer, limit time.Duration) (_ *replayers, err error) {
-	r := &replayers{ctx: ctx, repeats: binary.Repeats, virtual: m.Virtual, parallel: 1, progress: live.To(progress)}
+	r := &replayers{repeats: binary.Repeats, virtual: m.Virtual, parallel: 1, progress: live.To(progress)}
 	if m.Virtual {
 		r.parallel = runtime.GOMAXPROCS(0)
 	}
-	if r.pool, err = worker.NewPool(ctx, binary, r.parallel, limit); err != nil {
+	r.ctx, r.stop = context.WithCancelCause(ctx)
+	if r.pool, err = worker.NewPool(r.ctx, binary, r.parallel, limit); err != nil {
+		r.stop(err)
 		return nil, err
 	}
 	return r, nil
 }
 
-func (r *replayers) close() { _ = r.pool.Close() } // which fails only to remove temporary files
+func (r *replayers) close() {
+	_ = r.pool.Close() // which fails only to remove temporary files
+	r.stop(nil)
+}
 
 // ErrDiffers means that the replay of a run has another history.
 var ErrDiffers = errors.New("the replay differs from the recorded run; if the code or Rashomon has changed, or if harness.Check " +

@@ -159,30 +159,6 @@ func (r *Run) Trace() error {
 	return errors.Join(err, r.report())
 }
 
-// countingShare is the least part of the time of Explain that goes to similar runs, if too few of them have failed.
-const countingShare = 6
-
-// Explain searches for the moment at which the violation became likely, and saves that with its trace. If the run's counts
-// could not confirm a fix, it also adds to them. The explanation's Version is zero unless it was saved.
-func (r *Run) Explain(limit time.Duration) (history.Explanation, error) {
-	c, replayers, err := r.inspect()
-	if err != nil {
-		return history.Explanation{}, err
-	}
-	var counting time.Duration
-	if !r.Similar.Sufficient() {
-		counting = limit / countingShare
-	}
-	explanation, err := replayers.explain(c, limit-counting)
-	if explanation.Version == 0 {
-		return explanation, err
-	}
-	if counting > 0 && err == nil {
-		err = r.Count(counting/2, fixcheck.MaxCountTime)
-	}
-	return explanation, errors.Join(err, r.report())
-}
-
 // A Shrunk is the smallest run that [Run.Shrink] has found.
 type Shrunk struct {
 	shrink.Result

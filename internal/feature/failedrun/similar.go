@@ -76,7 +76,7 @@ func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fi
 		return fixcheck.Runner{}, err
 	}
 	run := func(trial spec.Trial) fixcheck.Outcome {
-		outcome := replayers.pool.Run(trial)
+		outcome := replayers.pool.Inspect(trial, nil)
 		judged := judge(outcome, r.Similar.Only)
 		judged.Release = func(first bool) {
 			if first {
@@ -135,7 +135,7 @@ func (r *Run) Count(usual, limit time.Duration) error {
 	if err != nil {
 		return err
 	}
-	runner.Count(r.ctx, &r.Similar, usual, limit)
+	runner.Count(r.replayers.ctx, &r.Similar, usual, limit)
 	return r.Similar.Write(r.Dir)
 }
 
