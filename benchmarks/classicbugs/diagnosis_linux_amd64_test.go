@@ -50,7 +50,7 @@ func testLostWrites(t *testing.T, binary string) {
 		"--nodes=1", "--rate=200", "--warmup=200ms", "--duration=1s", "--recovery=200ms", "--settle-timeout=1s", "--sync-time=20ms", "--seed=1", "--dir=run"); !strings.HasPrefix(verdict, "FAIL") {
 		t.Fatal(output)
 	}
-	expectInReport(t, run, `n1 log: [\d,]+ bytes written by main.\(\*logStore\).append \(log.go:\d+\), never synced, lost`, `clients → n1: HTTP POST /add/set`)
+	expectInReport(t, run, `n1 log: [\d,]+ bytes written by main.\(\*logStore\).append \(log.go:\d+\), never synced, lost`)
 	expectInReport(t, run, `n1 stored [\d, ]+ log; not synced.* append \(log.go:\d+\) < update \(log.go:\d+\) < execute`)
 	text, err := os.ReadFile(filepath.Join(run, "report.txt"))
 	if err != nil || !regexp.MustCompile(`n1 +lost +[\d, ]+ from log, by power loss`).Match(text) {
@@ -66,7 +66,7 @@ func testLostWrites(t *testing.T, binary string) {
 	if output, verdict := execute(t, binary, dir, "explain", run); !strings.HasPrefix(verdict, "FAIL: the violation") {
 		t.Fatal(output)
 	}
-	expectInReport(t, run, `The decisive window is`, `n1 disk log: sync begins by main.\(\*logStore\).sync`, `### Cause`)
+	expectInReport(t, run, `The decisive window is`, `n1 disk log: sync begins by main.\(\*logStore\).sync`, `### Cause`, `clients → n1: HTTP POST /add/set`)
 	if output, verdict := execute(t, binary, dir, "run", target(t, "bug=none"), "--replay", run); !strings.HasPrefix(verdict, "PASS: the fix is confirmed") {
 		t.Error(output)
 	}

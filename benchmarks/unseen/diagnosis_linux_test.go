@@ -163,7 +163,6 @@ func measureReport(b *testing.B, c *failedrun.Case, effects []moment, function s
 		witness = append(witness, history.Interval{From: o.Invoke, To: min(o.Complete, c.At())})
 	}
 	reportHit(b, "witness", within(effects, append(witness, history.Interval{From: c.At(), To: c.At()})))
-	reportHit(b, "diagram", among(effects, diagram(b, c, "Messages around the violation")))
 
 	trace, err := inspect.ReadTrace(c.Run.Dir)
 	if err != nil {
@@ -203,20 +202,20 @@ func measureExplanation(b *testing.B, binary string, c *failedrun.Case, effects 
 	b.Logf("%s; ranked %v", e, ranked)
 	b.ReportMetric(float64(xslices.Sum(e.Curve, func(part history.Continuations) int { return part.Runs })), "continuations")
 	reportHit(b, "window", within(effects, e.Window()))
-	reportHit(b, "window-diagram", among(effects, diagram(b, c, "Messages in the window")))
+	reportHit(b, "window-diagram", among(effects, diagram(b, c)))
 	b.ReportMetric(rank(ranked, function), "explain-rank")
 }
 
 var arrow = regexp.MustCompile(`class="time"[^>]*>([\d.]+) s<.*>(\w+) → (\w+): `)
 
-// diagram returns the times and both hosts of the messages that a diagram of the report draws.
-func diagram(b *testing.B, c *failedrun.Case, title string) (drawn []moment) {
+// diagram returns the times and both hosts of the messages that the report's diagram draws.
+func diagram(b *testing.B, c *failedrun.Case) (drawn []moment) {
 	b.Helper()
 	page, err := os.ReadFile(filepath.Join(c.Run.Dir, history.ReportFile))
 	if err != nil {
 		b.Fatal(err)
 	}
-	_, svg, _ := strings.Cut(string(page), "<summary>"+title)
+	_, svg, _ := strings.Cut(string(page), "<summary>Messages in the window")
 	svg, _, _ = strings.Cut(svg, "</svg>")
 	for _, match := range arrow.FindAllStringSubmatch(svg, -1) {
 		seconds, _ := strconv.ParseFloat(match[1], 64) // the pattern has only digits

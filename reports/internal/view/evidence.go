@@ -39,7 +39,6 @@ type evidence struct {
 	Lost     []lostRow
 	MoreLost string
 	Stacks   []nodeStacks
-	Diagram  *messageDiagram
 }
 
 // A mergedRow is a log line, a fault, a disk operation, or the start or end of an operation.
@@ -113,9 +112,9 @@ func newEvidence(e Cleaned) (*evidence, focus) {
 		return distance(at, moments)
 	}
 	all.Life = newLife(f.trace.Life, run)
-	all.Log, all.Diagram = f.mergedLog(), f.diagram()
+	all.Log = f.mergedLog()
 	all.Lost, all.MoreLost = lostWrites(run.Events, f.trace, end)
-	if len(all.Lost)+len(all.Stacks) == 0 && all.Diagram == nil && !slices.ContainsFunc(all.Log, func(r mergedRow) bool { return r.Kind == logRow }) && !run.Manifest.Virtual {
+	if len(all.Lost)+len(all.Stacks) == 0 && !slices.ContainsFunc(all.Log, func(r mergedRow) bool { return r.Kind == logRow }) && !run.Manifest.Virtual {
 		return nil, f // an imported history, say
 	}
 	return all, f

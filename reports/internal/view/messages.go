@@ -81,7 +81,7 @@ func (f focus) diagram() *messageDiagram {
 	d := &messageDiagram{Note: fmt.Sprintf("The %s nearest of %s. Time is not to scale.", Count(len(rows)), Counted(total, "recorded message"))}
 	first := slices.MinFunc(rows, func(a, b diagramRow) int { return cmp.Compare(a.at, b.at) }).at
 	for _, l := range f.landmarks() {
-		if l.Kind == witnessRow || l.at >= first {
+		if l.at >= first {
 			rows = append(rows, diagramRow{at: l.at, Class: l.Kind, Text: l.Text})
 		}
 	}
