@@ -76,6 +76,20 @@ func TestEvidence(t *testing.T) {
 	}
 }
 
+func TestFaultDuringAFailedUpdateIsLinked(t *testing.T) {
+	read := history.Operation{Node: "n2", Kind: history.Read, Key: "k", Output: history.Ints(7), Invoke: 9000 * ms, Complete: 9002 * ms, Outcome: history.OK}
+	swap := func(value int64, at time.Duration) history.Operation {
+		return history.Operation{Node: "n3", Kind: history.CompareAndSet, Key: "k", Input: history.Ints(5, value), Invoke: at, Complete: at + 100*ms, Outcome: history.Fail}
+	}
+	run := runWith(fault("pause", 1010, 1020, "n3"), fault("pause", 2010, 2020, "n3"), fault("pause", 2030, 2040, "n4"), fault("pause", 8500, 8900, "n2"))
+	run.History.Operations = []history.Operation{swap(6, 1000*ms), swap(7, 2000*ms), read}
+	rows := Of(run, anomaly.Violation{Anomaly: anomaly.PhantomRead, Key: "k", Witness: []history.Operation{read}}).Rows
+	want := []Row{{likely, "pause of n3 from 2.010 s to 2.020 s"}, {coincident, "pause of n2 from 8.500 s to 8.900 s, which may merely have coincided"}}
+	if diff := cmp.Diff(want, rows); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
 func TestDistantFault(t *testing.T) {
 	late := anomaly.Violation{Anomaly: anomaly.StaleRead, Witness: []history.Operation{{Node: "n1", Invoke: time.Hour, Complete: time.Hour + ms}}}
 	rows := Of(runWith(fault("newip", 4000, 4100, "n3")), late).Rows

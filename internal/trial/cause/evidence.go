@@ -47,6 +47,9 @@ func Faults(run *history.Run, v anomaly.Violation) (faults []Fault) {
 			faults[i].crashed = decisive[0].Node
 		}
 	}
+	if update, found := failedUpdate(run, v); found {
+		linkDuring(faults, update)
+	}
 	if len(decisive) > 1 && slices.Contains(ofForgetting, v.Anomaly) {
 		linkFailover(faults, decisive[0])
 	}
@@ -73,6 +76,38 @@ func linkFailover(faults []Fault, update history.Operation) {
 	}
 	for i, f := range faults {
 		faults[i].Linked = i == failover || f.Linked && (f.Of().Ends || f.Begin <= update.Complete)
+	}
+}
+
+// failedUpdate returns the failed update whose value a phantom read has returned. No witness has a failed operation.
+func failedUpdate(run *history.Run, v anomaly.Violation) (update history.Operation, found bool) {
+	if v.Anomaly != anomaly.PhantomRead || len(v.Witness) != 1 {
+		return update, false
+	}
+	read := v.Witness[0]
+	values := v.Elements
+	if len(values) == 0 {
+		values = read.Output.Ints()
+	}
+	for o := range run.History.Each() {
+		failedBefore := o.Outcome == history.Fail && o.Key == read.Key && o.Invoke <= read.Complete
+		if failedBefore && o.Input.Len() > 0 && slices.Contains(values, o.Input.At(o.Input.Len()-1)) {
+			return *o, true
+		}
+	}
+	return update, false
+}
+
+// linkDuring links the faults that hit an update's node while it ran, if there are any, in place of all others.
+func linkDuring(faults []Fault, update history.Operation) {
+	during := func(f Fault) bool {
+		return f.Begin <= update.Complete && update.Invoke <= f.End && f.hits(update.Node)
+	}
+	if !slices.ContainsFunc(faults, during) {
+		return
+	}
+	for i, f := range faults {
+		faults[i].Linked, faults[i].destroys = during(f), false
 	}
 }
 
