@@ -45,7 +45,8 @@ roles:
 
 func TestRolesChooseTheWorld(t *testing.T) {
 	for db, want := range map[string]string{
-		"program: [sh], dependency: true":             "sim",
+		"program: [sh], dependency: true":                     "sim",
+		"program: [sh], dependency: true, ready: {run: [sh]}": "sim",
 		"program: [sh]":                               "executable of role db",
 		"program: [sh], port: 6379":                   "netns",
 		"image: redis, program: [no-such-executable]": "docker",

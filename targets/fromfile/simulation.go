@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -30,6 +31,9 @@ func (f *file) commandObstacle() string {
 	}
 	if f.Drivers != nil {
 		return "the drivers' commands are simulated only with --world sim"
+	}
+	if slices.ContainsFunc(f.Roles, func(r role) bool { return r.Dependency && f.ofRole(r.Name).Go.isEmpty() }) {
+		return "" // The simulation then runs executables anyway.
 	}
 	for _, s := range f.steps {
 		if len(s.Run) > 0 {
