@@ -75,8 +75,8 @@ func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial ha
 	return check, failing, errors.Join(unconfirmed, err)
 }
 
-// concludeFixCheck returns how a command ends after a check.
-func (c Command) concludeFixCheck(command *cobra.Command, check fixcheck.Check, replay reports.Entry, failing []reports.Entry) error {
+// concludeFixCheck returns how a command ends after a check of the run in the directory recorded.
+func (c Command) concludeFixCheck(command *cobra.Command, check fixcheck.Check, recorded string, replay reports.Entry, failing []reports.Entry) error {
 	brief := summary.Of(replay.Run, replay.Result)
 	if len(failing) > 0 {
 		brief = c.summarizeRun(failing[0].Run, failing[0].Result)
@@ -84,6 +84,7 @@ func (c Command) concludeFixCheck(command *cobra.Command, check fixcheck.Check, 
 		brief = summary.Summary{Path: summary.PathOf(filepath.Join(replay.Run.Dir, failingNeighbourDir))}
 	}
 	brief.Conclude(check, "the recorded violation did not recur", "")
+	brief.Add("advice", c.confirmationAdvice(check, recorded))
 	outputOf(command).summarize(brief, nil)
 	switch {
 	case check.Failure != "":
@@ -92,6 +93,18 @@ func (c Command) concludeFixCheck(command *cobra.Command, check fixcheck.Check, 
 		return ErrUndecided
 	}
 	return nil
+}
+
+// confirmationAdvice says how to get a decision after a check whose passes may be chance, or returns "".
+func (c Command) confirmationAdvice(check fixcheck.Check, recorded string) string {
+	switch {
+	case !check.NeedsMoreRuns():
+		return ""
+	case !check.Before.Sufficient():
+		count := shell([]string{c.Name, "explain", recorded, "--for", "30m"})
+		return "too few failures were counted before the change; count more with the old code, as in " + count + ", and then replay again"
+	}
+	return "allow more time with --confirm-for"
 }
 
 // maxTracedRun is the real time of a run beyond which it is not replayed for its report.

@@ -172,8 +172,8 @@ func (c Command) summarizeHunt(s summary.Summary, result hunt.Result, simulated 
 	switch finding := result.Findings[0]; {
 	case !finding.Checked:
 		s.Next = summary.Row{Label: "reproduce", Text: finding.Command}
-	case simulated:
-		s.Next = c.next("explain", cmp.Or(finding.ShrunkDir, finding.Dir))
+	case simulated && finding.ShrunkDir != "":
+		s.Next = c.next("explain", finding.ShrunkDir)
 	default:
 		s.Next = c.next("shrink", finding.Dir)
 	}

@@ -323,7 +323,7 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			if err = errors.Join(err, flags.ci.tell(command, append(failing, replay))); err != nil {
 				return failureError{err}
 			}
-			return c.concludeFixCheck(command, check, replay, failing)
+			return c.concludeFixCheck(command, check, replayed.Dir, replay, failing)
 		},
 	}
 	flags.register(command, runDuration)

@@ -109,7 +109,7 @@ func (r Record) Best() Tally {
 func (r Record) Counted() bool { return r.Best().Runs > 0 }
 
 // Sufficient reports whether enough runs have failed for a test to confirm a fix.
-func (r Record) Sufficient() bool { return r.Best().Failed >= leastFailures }
+func (r Record) Sufficient() bool { return r.Best().Sufficient() }
 
 // A Tally counts runs that had a verdict.
 type Tally struct {
@@ -142,6 +142,9 @@ func logFactorial(n int) float64 {
 	value, _ := math.Lgamma(float64(n + 1))
 	return value
 }
+
+// Sufficient is like [Record.Sufficient].
+func (t Tally) Sufficient() bool { return t.Failed >= leastFailures }
 
 // ConfirmedBy reports whether that many later runs confirm a fix if they all pass.
 func (t Tally) ConfirmedBy(passes int) bool {
@@ -180,6 +183,9 @@ type Check struct {
 func (c Check) Passed() bool {
 	return c.Confirmed() || c.Uncounted && !c.Interrupted && c.clean()
 }
+
+// NeedsMoreRuns reports whether all runs have passed, but that may be chance.
+func (c Check) NeedsMoreRuns() bool { return c.clean() && !c.Passed() }
 
 // clean reports whether no run has failed, most have passed, and the system does some work.
 func (c Check) clean() bool {
