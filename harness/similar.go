@@ -141,7 +141,13 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 			return fixcheck.WithFullLoad(dir, func(dir string) fixcheck.Outcome { return try(settings.Values{Replay: dir}, seed) })
 		},
 	}
-	check := runner.Check(t.Context(), before, before.Best().TestRuns(), history.Never)
+	ctx := t.Context()
+	if !replay.deadline.IsZero() { // An undecided check may use the time until then.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, replay.deadline)
+		defer cancel()
+	}
+	check := runner.Check(ctx, before, before.Best().TestRuns(), history.Never)
 	brief.Conclude(check, "the replay has passed", dir)
 	return brief
 }
