@@ -310,7 +310,7 @@ func (s *session) cannotRun() bool {
 func (s *session) status(limit time.Duration) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return fmt.Sprintf("smallest so far: %s (%s, time limit %v)", SizeOf(cmp.Or(s.best, s.finding.Run)), plural.Count(s.attempts, "attempt"), limit)
+	return fmt.Sprintf("smallest so far: %s (%s; the search has %v)", SizeOf(cmp.Or(s.best, s.finding.Run)), plural.Count(s.attempts, "attempt"), limit)
 }
 
 // failure returns why the search has no result, or nil if it has one.
