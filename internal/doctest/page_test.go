@@ -65,7 +65,7 @@ func readPage(t *testing.T, path string) page {
 func allPages(t *testing.T) []page {
 	t.Helper()
 	var pages []page
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "examples/*/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "docs/results/reports/*.md", "examples/*/*.md"} {
 		paths, err := fs.Glob(os.DirFS(root), pattern)
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("%s: %d pages, %v", pattern, len(paths), err)
