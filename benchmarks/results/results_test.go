@@ -4,7 +4,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -71,23 +70,23 @@ func TestComparisonTable(t *testing.T) {
 	}
 }
 
-// A table of figures on these pages must be in a section, so that it is regenerated.
+// These pages have only tables of figures, which must be in sections so that they are regenerated.
 func TestAllTablesAreInSections(t *testing.T) {
 	dir := filepath.Join("..", "..", pagesDir)
-	sections, err := findSections(dir, nil)
-	if err != nil {
+	if _, err := findSections(dir, nil); err != nil {
 		t.Fatal(err)
 	}
-	page := filepath.Join(dir, "benchmarks.md")
-	if !slices.ContainsFunc(sections, func(s section) bool { return s.page == page }) {
-		t.Fatalf("%s has no section", page)
-	}
-	data, _ := os.ReadFile(page)
-	inSection := false
-	for line := range strings.Lines(string(data)) {
-		inSection = strings.HasPrefix(line, startMarker) || inSection && !strings.HasPrefix(line, endMarker)
-		if !inSection && strings.HasPrefix(line, "|") {
-			t.Errorf("this row is in no section: %s", line)
+	for _, page := range []string{"benchmarks.md", "diagnosis.md"} {
+		data, err := os.ReadFile(filepath.Join(dir, page))
+		if err != nil {
+			t.Fatal(err)
+		}
+		inSection := false
+		for line := range strings.Lines(string(data)) {
+			inSection = strings.HasPrefix(line, startMarker) || inSection && !strings.HasPrefix(line, endMarker)
+			if !inSection && strings.HasPrefix(line, "|") {
+				t.Errorf("%s: this row is in no section: %s", page, line)
+			}
 		}
 	}
 }

@@ -35,9 +35,11 @@ var (
 const near = 50 * time.Millisecond
 
 // BenchmarkDiagnosis hunts each bug in a copy of its store that logs the bug's effects, and explains the failure. It reports
-// whether each aid points to an effect, and the rank of the faulty function, or 0. docs/results/diagnosis.md has the method.
+// whether each aid points to an effect, and the rank of the faulty function, or 0. It prints a table of the explained bugs.
+// docs/results/diagnosis.md has the method.
 func BenchmarkDiagnosis(b *testing.B) {
 	binary, parent := command(b), cmp.Or(*keepIn, b.TempDir())
+	rows := []string{"| Bug | The witness points to it | The window and its diagram do | Rank of the faulty function |", "|---|---|---|---|"}
 	for _, store := range []string{"apstore", "paxos"} {
 		b.Run(store, func(b *testing.B) {
 			dir := filepath.Join(parent, store)
@@ -56,14 +58,16 @@ func BenchmarkDiagnosis(b *testing.B) {
 					}
 					effects := effectsIn(b, c)
 					b.Logf("%s at %v; %d effects, the last at %v", c.Violation.Title(), c.At(), len(effects), effects[max(len(effects)-3, 0):])
-					measureReport(b, c, effects, probes[store][bug].function)
+					byWitness := measureReport(b, c, effects, probes[store][bug].function)
 					if *explainFor > 0 {
-						measureExplanation(b, binary, c, effects, probes[store][bug].function)
+						byWindow, ranking := measureExplanation(b, binary, c, effects, probes[store][bug].function)
+						rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %s |", bug, yesOrNo(byWitness), byWindow, ranking))
 					}
 				})
 			}
 		})
 	}
+	fmt.Println(strings.Join(rows, "\n"))
 }
 
 // failure returns the first traced failure of a default hunt, or nil.
@@ -155,14 +159,15 @@ func effectsIn(b *testing.B, c *failedrun.Case) []moment {
 	return slices.Compact(all)
 }
 
-// measureReport measures what a user has without explain.
-func measureReport(b *testing.B, c *failedrun.Case, effects []moment, function string) {
+// measureReport measures what a user has without explain, and reports whether the witness points to an effect.
+func measureReport(b *testing.B, c *failedrun.Case, effects []moment, function string) (byWitness bool) {
 	b.Helper()
 	var witness []history.Interval
 	for _, o := range c.Violation.Witness {
 		witness = append(witness, history.Interval{From: o.Invoke, To: min(o.Complete, c.At())})
 	}
-	reportHit(b, "witness", within(effects, append(witness, history.Interval{From: c.At(), To: c.At()})))
+	byWitness = within(effects, append(witness, history.Interval{From: c.At(), To: c.At()}))
+	reportHit(b, "witness", byWitness)
 
 	trace, err := inspect.ReadTrace(c.Run.Dir)
 	if err != nil {
@@ -183,10 +188,11 @@ func measureReport(b *testing.B, c *failedrun.Case, effects []moment, function s
 	}
 	reportHit(b, "life", among(effects, rows))
 	b.ReportMetric(rank(xslices.Distinct(xslices.Map(calls, shortName)), function), "report-rank")
+	return byWitness
 }
 
-// measureExplanation explains the run unless that has been done, and measures the result.
-func measureExplanation(b *testing.B, binary string, c *failedrun.Case, effects []moment, function string) {
+// measureExplanation explains the run unless that has been done, and measures the result. It returns two cells of the table.
+func measureExplanation(b *testing.B, binary string, c *failedrun.Case, effects []moment, function string) (byWindow, ranking string) {
 	b.Helper()
 	e, err := failedrun.ReadExplanation(c.Run.Dir)
 	if err != nil {
@@ -201,9 +207,29 @@ func measureExplanation(b *testing.B, binary string, c *failedrun.Case, effects 
 	ranked := xslices.FilterMap(e.Lines, func(l history.SuspectLine) (string, bool) { return shortName(l.Function), l.Event == "" })
 	b.Logf("%s; ranked %v", e, ranked)
 	b.ReportMetric(float64(xslices.Sum(e.Curve, func(part history.Continuations) int { return part.Runs })), "continuations")
-	reportHit(b, "window", within(effects, e.Window()))
-	reportHit(b, "window-diagram", among(effects, diagram(b, c)))
-	b.ReportMetric(rank(ranked, function), "explain-rank")
+	inWindow, inDiagram, place := within(effects, e.Window()), among(effects, diagram(b, c)), rank(ranked, function)
+	reportHit(b, "window", inWindow)
+	reportHit(b, "window-diagram", inDiagram)
+	b.ReportMetric(place, "explain-rank")
+
+	byWindow = yesOrNo(inWindow && inDiagram)
+	if len(e.Window()) == 0 {
+		byWindow = "No window"
+	}
+	switch {
+	case len(ranked) == 0:
+		return byWindow, "No list"
+	case place == 0:
+		return byWindow, fmt.Sprintf("Not among %d", len(ranked))
+	}
+	return byWindow, fmt.Sprintf("%.0f of %d", place, len(ranked))
+}
+
+func yesOrNo(yes bool) string {
+	if yes {
+		return "Yes"
+	}
+	return "No"
 }
 
 var arrow = regexp.MustCompile(`class="time"[^>]*>([\d.]+) s<.*>(\w+) → (\w+): `)
