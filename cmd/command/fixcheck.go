@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
@@ -16,11 +14,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports"
+	"github.com/spf13/cobra"
 )
 
 // defaultFixCheckLimit is the default of run's --confirm-for.
@@ -97,14 +97,17 @@ func (c Command) concludeFixCheck(command *cobra.Command, check fixcheck.Check, 
 
 // confirmationAdvice says how to get a decision after a check whose passes may be chance, or returns "".
 func (c Command) confirmationAdvice(check fixcheck.Check, recorded string) string {
-	switch {
-	case !check.NeedsMoreRuns():
+	if !check.NeedsMoreRuns() {
 		return ""
-	case !check.Before.Sufficient():
-		count := shell([]string{c.Name, "explain", recorded, "--for", "30m"})
-		return "too few failures were counted before the change; count more with the old code, as in " + count + ", and then replay again"
 	}
-	return "allow more time with --confirm-for"
+	var ways []string
+	if left := check.PassesLeft(); left > 0 {
+		ways = append(ways, "allow time for "+plural.Count(left, "more run")+" with --confirm-for")
+	}
+	if len(ways) == 0 || !check.Before.Sufficient() {
+		ways = append(ways, "first count more failures with the old code: "+shell([]string{c.Name, "explain", recorded, "--for", "30m"}))
+	}
+	return strings.Join(ways, ", or ")
 }
 
 // maxTracedRun is the real time of a run beyond which it is not replayed for its report.

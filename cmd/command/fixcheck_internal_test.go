@@ -13,7 +13,8 @@ func TestConfirmationAdvice(t *testing.T) {
 		check fixcheck.Check
 		want  string
 	}{
-		"few failures before": {fixcheck.Check{Before: once, Now: fixcheck.Tally{Runs: 16}}, "rashomon explain runs/bug --for 30m"},
+		"few failures before": {fixcheck.Check{Before: once, Now: fixcheck.Tally{Runs: 16}}, "for 284 more runs with --confirm-for, or first count"},
+		"hopeless":            {fixcheck.Check{Before: fixcheck.Tally{Failed: 1, Runs: 50}, Now: fixcheck.Tally{Runs: 50}}, "rashomon explain runs/bug --for 30m"},
 		"few passes now":      {fixcheck.Check{Before: often, Now: fixcheck.Tally{Runs: 2}}, "--confirm-for"},
 		"confirmed":           {fixcheck.Check{Before: often, Now: fixcheck.Tally{Runs: 50}}, ""},
 		"not fixed":           {fixcheck.Check{Before: once, Now: once}, ""},

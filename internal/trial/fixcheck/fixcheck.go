@@ -187,6 +187,14 @@ func (c Check) Passed() bool {
 // NeedsMoreRuns reports whether all runs have passed, but that may be chance.
 func (c Check) NeedsMoreRuns() bool { return c.clean() && !c.Passed() }
 
+// PassesLeft returns how many more runs must pass to confirm the fix, or 0 if [MaxRuns] would not do.
+func (c Check) PassesLeft() int {
+	if !c.Before.ConfirmedBy(MaxRuns) {
+		return 0
+	}
+	return max(c.Before.passesNeeded(MaxRuns)-c.Now.Runs, 0)
+}
+
 // clean reports whether no run has failed, most have passed, and the system does some work.
 func (c Check) clean() bool {
 	return c.Now.Failed == 0 && c.Undecided < c.Now.Runs && c.Idle+c.Unchecked == ""
