@@ -54,9 +54,10 @@ var findings = []finding{
 		timing:      "--interval 4s --timeout 1s",
 	},
 	{
-		name: "nats-stream", system: "NATS 2.10.22", symptom: `lost commit|no recovery`,
+		// Only the stream that was created last disappears, and the target creates that of kv last.
+		name: "nats-stream", system: "NATS 2.10.22", symptom: `no recovery`,
 		description: "[A stream disappears after crashes](https://github.com/nats-io/nats-server/issues/6888)",
-		args:        "nats:version=2.10.22,sync_interval=always --nodes 3 --workload log --nemesis kill:all",
+		args:        "nats:version=2.10.22,sync_interval=always --nodes 3 --workload kv --nemesis kill:all",
 		timing:      "--interval 3s --warmup 1s --duration 3s --timeout 1s --rate 200 --recovery 15s",
 	},
 	{
