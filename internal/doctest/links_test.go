@@ -103,12 +103,15 @@ func TestPagesNamedInSource(t *testing.T) {
 }
 
 func TestReadmeListsEveryPage(t *testing.T) {
-	readme := readPage(t, "README.md")
 	for _, p := range allPages(t) {
-		listed := slices.ContainsFunc(readme.prose, func(l line) bool { return strings.Contains(l.text, "]("+p.path+")") })
+		index, link := "README.md", p.path
+		if report, ok := strings.CutPrefix(p.path, "docs/results/reports/"); ok { // These have an index of their own.
+			index, link = "docs/results/published-bugs.md", "reports/"+report
+		}
+		listed := slices.ContainsFunc(readPage(t, index).prose, func(l line) bool { return strings.Contains(l.text, "]("+link+")") })
 		const forwarding = "docs/target-file.md" // the files that released versions of init wrote link to it
 		if strings.HasPrefix(p.path, "docs/") && !listed && p.path != forwarding {
-			t.Errorf("README.md does not link to %s", p.path)
+			t.Errorf("%s does not link to %s", index, p.path)
 		}
 	}
 }
