@@ -145,7 +145,9 @@ func (r *Run) Warn(step string, err error) {
 
 // Trace adds the evidence of a replay to the run's report, and the events that its violation needs. It does nothing unless
 // the run can be replayed exactly.
-func (r *Run) Trace() error {
+func (r *Run) Trace() error { return r.trace(briefBudget) }
+
+func (r *Run) trace(limit budget) error {
 	if err := r.Build(); err != nil || !r.options.Worker.Repeats || r.options.Report == nil {
 		return err
 	}
@@ -155,7 +157,7 @@ func (r *Run) Trace() error {
 	}
 	shown := *c
 	shown.Violation = c.foremost
-	_, err = replayers.examine(&shown, briefBudget)
+	_, err = replayers.examine(&shown, limit)
 	return errors.Join(err, r.report())
 }
 
@@ -169,11 +171,15 @@ type Shrunk struct {
 // Shrink saves the smallest run that shows the same violation in a new directory in parent, with its evidence and the
 // counts of its similar runs. The limit and the errors are those of [shrink.Finding.Shrink], so the evidence takes further time.
 func (r *Run) Shrink(limit time.Duration, parent string) (Shrunk, error) {
-	return r.shrink(limit, parent, func(small *Run, searched time.Duration) error { return small.Count(searched/2, fixcheck.MaxCountTime) })
+	return r.shrink(limit, parent, func(small *Run, searched time.Duration) error {
+		small.Warn("trace", small.Trace())
+		return small.Count(searched/2, fixcheck.MaxCountTime)
+	})
 }
 
-// minCountTime is how long similar runs may be counted however little time is left, if too few have failed to confirm a fix.
-const minCountTime = 30 * time.Second
+// shortLimit is the least time limit that holds. A shorter one would rarely leave enough failed runs to confirm a fix,
+// so tracing and counting may each use the difference.
+const shortLimit = 30 * time.Second
 
 // ShrinkWithin is like [Run.Shrink], but gives the search only half of the limit, and the evidence what remains. The time
 // begins when the run's worker has been built.
@@ -186,12 +192,14 @@ func (r *Run) ShrinkWithin(limit time.Duration, parent string) (Shrunk, error) {
 	}
 	end := time.Now().Add(limit)
 	return r.shrink(limit/2, parent, func(small *Run, _ time.Duration) error {
-		return small.Count(time.Until(end)/2, max(time.Until(end), minCountTime))
+		left := func() time.Duration { return max(time.Until(end), shortLimit-limit) }
+		small.Warn("trace", small.trace(budget{replays: briefBudget.replays, time: min(briefBudget.time, left()/2)}))
+		return small.Count(time.Until(end)/2, left())
 	})
 }
 
-// shrink searches for as long as the limit. If the run is simulated, it then traces the result and passes it to count.
-func (r *Run) shrink(limit time.Duration, parent string, count func(small *Run, searched time.Duration) error) (shrunk Shrunk, err error) {
+// shrink searches for as long as the limit. If the run is simulated, it then passes the result to addEvidence.
+func (r *Run) shrink(limit time.Duration, parent string, addEvidence func(small *Run, searched time.Duration) error) (shrunk Shrunk, err error) {
 	finding, err := r.Finding()
 	if err == nil {
 		shrunk.Anomaly, err = finding.Violation.Anomaly, r.Build()
@@ -210,8 +218,7 @@ func (r *Run) shrink(limit time.Duration, parent string, count func(small *Run, 
 	defer small.Close()
 	if r.Manifest.Virtual && r.ctx.Err() == nil { // in real time, the final replays of the search are the counts
 		small.Similar.Trial = r.Similar.Trial
-		small.Warn("trace", small.Trace())
-		err = errors.Join(count(small, shrunk.Limit), small.report())
+		err = errors.Join(addEvidence(small, shrunk.Limit), small.report())
 	}
 	shrunk.Similar = small.Similar
 	return shrunk, err
