@@ -21,7 +21,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -116,9 +118,16 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 		document.Logs = filepath.Join(dir, history.LogsDir)
 		result.reason = fmt.Sprintf("found %s with %s", reports.Counted(len(document.Problems), "problem"), target)
 		oneline.Fprintf(out, "\nnode logs      %s\n", document.Logs)
+		requests := filepath.Join(document.Logs, runenv.RequestsLog)
+		if _, err := os.Stat(requests); err == nil {
+			oneline.Fprintf(out, "requests       %s has each request and its reply\n", requests)
+		}
 		return ErrNotAsClaimed
 	}
 	try := []string{f.of.Name, "run", name, "--nodes", strconv.Itoa(f.given.Nodes), "--workload", p.working()[0]}
+	if programs.Groups(target) > 1 { // Only a hunt loses the replies between roles by default.
+		try = []string{f.of.Name, "hunt", name, "--for", "20m"}
+	}
 	if command.Flags().Changed("world") {
 		try = append(try, "--world", f.given.World)
 	}

@@ -15,10 +15,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 const (
-	requestsLog = "client-requests.log"
+	requestsLog = runenv.RequestsLog
 	stderrLog   = "client-stderr.log"
 
 	// A client log keeps its first logPart bytes, and between logPart and twice that of its end.

@@ -11,6 +11,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 )
 
+// RequestsLog is the file in [Env.Logs] that has the requests of the target's clients, and their replies.
+const RequestsLog = "client-requests.log"
+
 // An Env describes one cluster of a run to a target that was read from a file. A harness.Target
 // outlives its clusters, but client programs and their logs belong to one. Its methods may be called concurrently.
 type Env struct {
