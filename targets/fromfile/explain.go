@@ -67,8 +67,9 @@ var (
 	wrongArgument   = regexp.MustCompile(`^(?:wrong type for value|invalid value; expected|can't handle .* for arg of type)`)
 )
 
-// explainTemplate rewords an error from parsing or executing a template. It returns nil for nil.
-func explainTemplate(err error) error {
+// explainTemplate rewords an error from parsing or executing a template. Data is what the template was executed
+// with, or nil. It returns nil for a nil error.
+func explainTemplate(err error, data any) error {
 	if err == nil {
 		return nil
 	}
@@ -84,7 +85,11 @@ func explainTemplate(err error) error {
 		return errors.New("invalid template: " + reason)
 	}
 	if name := unknownField.FindStringSubmatch(reason); name != nil {
+		ofData := strings.HasSuffix(reason, fmt.Sprintf(" in type %T", data))
 		reason = fmt.Sprintf("%s is not defined (see %s#templates)", cmp.Or(name[1:]...), reference)
+		if ofData {
+			reason += suggestFields(data)
+		}
 	} else if wrongArgument.MatchString(reason) {
 		reason = "this argument is missing or has the wrong type"
 	}

@@ -164,7 +164,7 @@ func (t *text) UnmarshalYAML(node ast.Node) error {
 
 func newText(source string) (text, error) {
 	parsed, err := template.New("text").Option("missingkey=error").Funcs(functions).Parse(source)
-	return text{template: parsed, source: source}, explainTemplate(err)
+	return text{template: parsed, source: source}, explainTemplate(err, nil)
 }
 
 // fixed is a text that stands in no file.
@@ -181,7 +181,7 @@ func (t text) fill(from any) (string, error) {
 	}
 	var filled strings.Builder
 	if err := t.template.Execute(&filled, from); err != nil {
-		return "", t.wrong(explainTemplate(err))
+		return "", t.wrong(explainTemplate(err, from))
 	}
 	return filled.String(), nil
 }

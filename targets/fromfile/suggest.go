@@ -40,6 +40,28 @@ func suggestKeys(unknown string) string {
 	return " (did you mean " + strings.Join(similar[:min(len(similar), maxSuggested)], ", or ") + "?)"
 }
 
+// suggestFields returns a clause that lists the names that a template can use on its data, or "".
+func suggestFields(data any) string {
+	if statement, ok := data.(*bound); ok { // whose own method is not for users
+		data = statement.question
+	}
+	typ := reflect.TypeOf(data)
+	if typ == nil || typ.Kind() != reflect.Struct {
+		return ""
+	}
+	var names []string
+	for method := range typ.Methods() {
+		names = append(names, method.Name)
+	}
+	for _, field := range reflect.VisibleFields(typ) {
+		if field.IsExported() && !field.Anonymous {
+			names = append(names, field.Name)
+		}
+	}
+	slices.Sort(names)
+	return "; this template has ." + strings.Join(names, ", .")
+}
+
 // resembles reports whether a word is a key, its beginning, or the key with one slip of typing.
 func resembles(word, key string) bool {
 	plain := strings.NewReplacer("-", "", "_", "")

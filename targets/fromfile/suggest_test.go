@@ -20,6 +20,18 @@ func TestSuggestKeys(t *testing.T) {
 	}
 }
 
+func TestAnUnknownFieldListsTheKnownOnes(t *testing.T) {
+	for _, data := range []any{question{}, reply{}, &bound{}} {
+		_, err := fixed("{{.Old}}").fill(data)
+		if err == nil || !strings.Contains(err.Error(), " .Expected,") || !strings.Contains(err.Error(), " .Key,") || strings.Contains(err.Error(), "Bind") {
+			t.Errorf("%T: got %v", data, err)
+		}
+	}
+	if _, err := fixed("{{.Member.Old}}").fill(question{}); err == nil || strings.Contains(err.Error(), ".Expected") {
+		t.Errorf("the field of a field: got %v", err)
+	}
+}
+
 func TestOthersLeavesOutTheNode(t *testing.T) {
 	at := place{Place: cluster.Place{Node: "n2", Peers: map[cluster.Node]string{"n1": "a", "n2": "b", "n3": "c"}}}
 	got, err := fixed(`{{join "," "%s=%s" (.Others .Peers)}} {{.Peers.n2}} {{sub (slice .Node 1) 1}}`).fill(at)
