@@ -18,8 +18,9 @@ import (
 // acknowledgement, a read of its key, or of the whole set, succeeded, or a dequeue
 // found its queue empty, through any node. An element that was dequeued is covered
 // too; of a log, a read covers the offsets that it was about. Nothing reads ids and locks.
+// A final read that also updates needs no further read, or a workload of such operations could never end.
 func uncovered(run *history.Run) (gap string, count int) {
-	healed := run.Healed()
+	healed, final := run.Healed(), run.PhaseBegins(history.Final)
 	lastRead := map[string]time.Duration{}   // by key, invocation
 	dequeued := map[string]map[string]bool{} // by key and value
 	parts := map[string][]part{}
@@ -52,7 +53,9 @@ func uncovered(run *history.Run) (gap string, count int) {
 	keys, why := map[string]int{}, "no later read succeeded"
 	acknowledged := countUnread(objects.Objects, keys)
 	for o := range run.History.Each() {
-		if m := run.Manifest.Kinds.Of(o.Kind); !m.Changed(o) || hasParts(m, o) {
+		m := run.Manifest.Kinds.Of(o.Kind)
+		isFinalRead := m.Reads && o.Invoke >= final
+		if !m.Changed(o) || hasParts(m, o) || isFinalRead {
 			continue
 		}
 		acknowledged++
