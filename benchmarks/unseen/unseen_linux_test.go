@@ -161,7 +161,8 @@ func huntStore(b *testing.B, binary, store string) string {
 		})
 	}
 	median, alarms := "", "not run"
-	if slices.Sort(times); len(times) > 0 {
+	slices.Sort(times)
+	if len(times) > 0 {
 		median = fmt.Sprintf("%.0f", (times[(len(times)-1)/2]+times[len(times)/2]).Seconds()/2)
 	}
 	b.Run("correct", func(b *testing.B) {

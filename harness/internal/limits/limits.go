@@ -23,7 +23,7 @@ const (
 )
 
 const (
-	// Silence is how long a wait may last before the user is told about it.
+	// Silence is how long a wait may last before it is reported to the user.
 	Silence = 2 * time.Second
 	// MaxSettleTimeouts limits the whole wait for a system that keeps making progress, in settle timeouts.
 	MaxSettleTimeouts = 30
