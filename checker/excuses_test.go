@@ -113,6 +113,15 @@ func TestBoundOnConvergence(t *testing.T) {
 	})
 }
 
+func TestAnOlderWriteOfTheSameValueIsNoLateArrival(t *testing.T) {
+	const written = "p1 n1 write x 2 -> 100 [1,2] ok; p1 n1 write x 2 -> 200 [3,4] ok; final at 20; p1 n1 read x -> 100 2 [21,22] ok;"
+	claim := history.Claim{Expect: []string{"lost commit", "stale read"}, Guarantees: []string{"converges within 5s"}}
+	checkCases(t, claim, map[string]verdictCase{
+		"lost": {VersionedRegister, written + "p2 n2 read x -> 100 2 [23,24] ok", nil, AsClaimed, ""},
+		"late": {VersionedRegister, written + "p2 n2 read x -> 200 2 [23,24] ok", nil, NotAsClaimed, "n1 still lacked"},
+	})
+}
+
 func TestRunShorterThanTheStalenessBound(t *testing.T) {
 	const written = "p1 n1 write x 1 [1,2] ok; final at 20;"
 	checkCases(t, guaranteeing("stale by at most 60s"), map[string]verdictCase{

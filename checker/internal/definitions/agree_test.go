@@ -193,13 +193,15 @@ func TestConvergenceAgreesWithDefinition(t *testing.T) {
 	forSeeds(t, func(seed uint64) string {
 		random := anyDefects(seed, diverges)
 		s := drawRegisters(random, 7, seed%8 == 4)
-		model, agree := s.model(), s.registersAgree
+		model, agree, registers := s.model(), s.registersAgree, false
 		random.final = false
 		switch seed % 4 {
 		case 1:
 			s, model, agree = drawSet(random, 7), checker.Set, setsAgree
 		case 2:
 			s, model, agree = drawCounter(random, 7), checker.Counter, countersAgree
+		default:
+			registers = true
 		}
 		claim := history.Claim{Guarantees: []string{history.Converges, "converges within 2ns"}}
 		result := checker.Check(t.Context(), s.run(claim), model, checker.Options{})
@@ -214,7 +216,8 @@ func TestConvergenceAgreesWithDefinition(t *testing.T) {
 			if !compared {
 				want = guarantees.Unknown
 			}
-			mayBreak := ambiguous || i == 1 && s.mayBeLate(bound)
+			overwritten := registers && s.finalReadsDiffer() && s.endsOverwritten(bound)
+			mayBreak := ambiguous || overwritten || i == 1 && s.mayBeLate(bound)
 			if g := result.Guarantees[i]; g.Verdict != want && !(mayBreak && g.Verdict == guarantees.Broken) {
 				return fmt.Sprintf("%s is %s, want %s%s", g.Guarantee, g.Verdict, want, describe(s, claim, result))
 			}
@@ -233,6 +236,24 @@ func (s sample) mayBeLate(bound time.Duration) bool {
 			return o.Key == a.Key && !isRead(o) && acknowledged(o) && o.Complete <= a.Invoke-bound
 		}
 		return isRead(a) && isRead(b) && a.Key == b.Key && a.Invoke <= b.Invoke && !a.Output.Equal(b.Output) && s.some(due)
+	})
+}
+
+// endsOverwritten reports whether a final read of a register returned a value that an update had overwritten more than
+// the bound before. The definition lets a recent update excuse that too, if another read returned its value.
+func (s sample) endsOverwritten(bound time.Duration) bool {
+	return s.somePair(func(read, update operation) bool {
+		isFinalRead := read.Kind == history.Read && acknowledged(read) && read.Invoke >= s.final
+		_, writes := s.writes(update)
+		isDue := writes && acknowledged(update) && update.Complete <= s.final-bound
+		if !isFinalRead || !isDue || read.Key != update.Key {
+			return false
+		}
+		seen, _ := s.sees(read)
+		return !s.some(func(o operation) bool {
+			value, writes := s.writes(o)
+			return writes && o.Key == read.Key && value == seen && (o.Outcome == history.Info || o.Complete >= update.Invoke)
+		})
 	})
 }
 

@@ -310,8 +310,8 @@ func (s sample) registersAgree(a, b operation, late []operation) bool {
 	x, _ := s.sees(a)
 	y, _ := s.sees(b)
 	return x == y || slices.ContainsFunc(late, func(o operation) bool {
-		value, _ := s.writes(o)
-		return value == x || value == y
+		value, writes := s.writes(o)
+		return writes && (value == x || value == y)
 	})
 }
 

@@ -120,7 +120,10 @@ func (c *lateCheck) arrivesLater(read *account.Read) *anomaly.Violation {
 	for _, u := range read.Lacks(c.deadline(read)).Updates {
 		ambiguous := u.Removes || c.object.HasRemoval(u.Value) || register && c.writes[u.Value] != u
 		if shown := c.lastShown[u.Value]; shown != nil && !ambiguous && shown.Op.Invoke > read.Op.Complete {
-			return c.violation(only(u), read, shown)
+			// A version can prove that the later read shows an older write of the same value.
+			if !register || !slices.Contains(shown.Lacks(u.Complete+1).Updates, u) {
+				return c.violation(only(u), read, shown)
+			}
 		}
 	}
 	return nil
