@@ -116,6 +116,23 @@ func (s script) checkFigures(t *testing.T) {
 	}
 }
 
+func TestAnUnidentifiedLossOnlyWidensTheBounds(t *testing.T) {
+	s := scripts["split brain"]
+	s.failure = refuses
+	entry, _ := s.try(t)
+	want := compare(entry).Systems[0].Cases[0].Lost
+	want.Possible++
+	entry.Result.LostCommits.Certain++
+	entry.Result.LostCommits.Possible++
+	cases := compare(entry).Systems[0].Cases
+	if cases[0].Lost != want || want.Certain == 0 {
+		t.Errorf("the fault lost %v writes, want %v", cases[0].Lost, want)
+	}
+	if got := cases[1].Lost.Certain; got != entry.Result.LostCommits.Certain {
+		t.Errorf("the run lost %d writes, want %d", got, entry.Result.LostCommits.Certain)
+	}
+}
+
 func TestStaleCurveMatchesTheLag(t *testing.T) {
 	entry, _ := script{lag: 65 * ms, failure: refuses}.try(t)
 	curve := compare(entry).Systems[0].calm

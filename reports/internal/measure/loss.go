@@ -20,7 +20,7 @@ type Loss struct {
 	// Known is false if the history does not show what this fault lost.
 	Known bool
 	// Proven counts the updates that are certainly lost. Discarded adds the others in Spans, whose keys were
-	// written again before a read could prove the loss.
+	// written again before a read could prove the loss, and the run's losses that cannot be identified.
 	Proven, Discarded int
 	// Spans are the times from which a side kept no update. Scattered losses, such as conflicts, have none.
 	Spans []Span
@@ -51,9 +51,9 @@ type ledger struct {
 // attributeLosses sets the loss of each fault, and returns that of the run.
 func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
 	l := ledger{data: d, lost: updateSet{}, kept: updateSet{}, wiped: updateSet{}, assigned: updateSet{}}
-	complete := l.findLost(result)
+	unidentified := l.findLost(result)
 	readBack := l.findKept()
-	if !readBack || !complete || len(l.lost) == 0 && result.KeysUnknown+result.LostCommits.Certain > 0 {
+	if !readBack || len(l.lost) == 0 && result.KeysUnknown+result.LostCommits.Certain > 0 {
 		n := result.LostCommits.Certain
 		return Loss{Known: n > 0, Proven: n, Discarded: n}
 	}
@@ -79,7 +79,7 @@ func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
 			l.assignWipe(&faults[i].Loss, wipes[i])
 		}
 	}
-	total := Loss{Known: true}
+	total := Loss{Known: true, Proven: unidentified, Discarded: unidentified}
 	for _, u := range xslices.Filter(d.acknowledged, l.isLost) {
 		if f := nearest(faults, u.Complete); f != nil {
 			l.assign(&f.Loss, u)
@@ -87,10 +87,11 @@ func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
 			l.assign(&total, u)
 		}
 	}
-	for _, f := range faults {
+	for i, f := range faults {
 		total.Proven += f.Loss.Proven
 		total.Discarded += f.Loss.Discarded
 		total.At = append(total.At, f.Loss.At...)
+		faults[i].Loss.Discarded += unidentified // any fault may have lost them
 	}
 	return total
 }
@@ -114,8 +115,8 @@ func (l *ledger) findKept() (readBack bool) {
 	return readBack
 }
 
-// findLost reports whether the result identifies all the updates that it counts as lost.
-func (l *ledger) findLost(result checker.Result) (complete bool) {
+// findLost returns how many updates the result counts as lost without identifying them.
+func (l *ledger) findLost(result checker.Result) (unidentified int) {
 	times := result.LostAt
 	if times == nil { // as in results of earlier releases
 		times = xslices.FilterMap(result.Lost, func(loss counts.Loss) (time.Duration, bool) { return loss.At, loss.Certain })
@@ -129,7 +130,7 @@ func (l *ledger) findLost(result checker.Result) (complete bool) {
 	if result.LostAt == nil && len(times) < result.LostCommits.Certain {
 		l.compareFinalReads()
 	}
-	return max(len(times), len(l.lost)) >= result.LostCommits.Certain
+	return max(0, result.LostCommits.Certain-max(len(times), len(l.lost)))
 }
 
 // compareFinalReads adds losses that the capped list of an earlier release left out.
