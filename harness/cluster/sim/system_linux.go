@@ -145,8 +145,8 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 			SyncTime: func() time.Duration { return syncDuration(n.disk.syncs, n.disk.syncTime) },
 			Now:      func() time.Time { return time.Unix(0, n.clock.shows(now())) },
 			Reads:    sys.admitOriginal,
-			// Databases such as PostgreSQL refuse to run as root.
-			Unprivileged: !n.contained && slices.Contains(s.spec.Dependencies, s.spec.Roles[name]),
+			// Databases such as PostgreSQL refuse to run as root. Systems without dependencies may rely on being root.
+			Unprivileged: !n.contained && len(s.spec.Dependencies) > 0,
 		})
 		if err != nil {
 			return err
