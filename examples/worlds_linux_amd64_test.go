@@ -23,13 +23,18 @@ import (
 
 // A seed does not fix a run in real time, so the worlds can be compared only where the verdict does not depend on chance.
 // Every target must pass while one node is killed and restarted. Those in certainFailures must fail.
-const usualFlags = "--nodes 3 --concurrency 3 --rate 40 --timeout 1500ms --seed 1 --nemesis kill:n3 --interval 1s --warmup 1s --duration 3s --recovery 1s"
+const usualFlags = "--nodes 3 --seed 1 --nemesis kill:n3 --interval 1s --warmup 1s --duration 3s --recovery 1s"
+
+// clientFlags are the usual load of a target that has clients.
+const clientFlags = "--concurrency 3 --rate 40 --timeout 1500ms"
 
 // A setup says how the trial of a target differs from the usual one.
 type setup struct {
 	world string // the real one, if that is not the default
 	flags string
 	needs string // a file that the user must provide
+
+	drivers bool // make the load, in place of clients
 }
 
 var setups = map[string]setup{
@@ -42,6 +47,8 @@ var setups = map[string]setup{
 	"files/patroni.yaml":       {flags: "--nodes 6 --nemesis kill:n6"},
 	"files/redis-cluster.yaml": {flags: "--nodes 6 --concurrency 6"},
 	"files/serf.yaml":          {flags: "--rate 10 --nemesis pause:n3"}, // a restarted agent does not join again
+	"importer/etcd.yaml":       {drivers: true},
+	"importer/redis.yaml":      {drivers: true, flags: "--nodes 1 --nemesis pause"}, // a kill loses its writes
 	"sim/programs/etcd.yaml":   {world: "process"},
 	"sim/programs/nats.yaml":   {world: "process"},
 }
@@ -136,7 +143,11 @@ func (s setup) compare(t *testing.T, binary, target string, want anomaly.Name) {
 
 func (s setup) check(t *testing.T, binary, target, world string, want anomaly.Name) {
 	dir := t.ArtifactDir()
-	args := append([]string{"run", target, "--dir", dir}, strings.Fields(usualFlags+" "+s.flags)...)
+	args := append([]string{"run", target, "--dir", dir}, strings.Fields(usualFlags)...)
+	if !s.drivers {
+		args = append(args, strings.Fields(clientFlags)...)
+	}
+	args = append(args, strings.Fields(s.flags)...)
 	if world != "" {
 		args = append(args, "--world", world)
 	}
