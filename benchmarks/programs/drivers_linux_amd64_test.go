@@ -20,7 +20,7 @@ func checkSuite(t *testing.T, world string, run func(p project, line string, pat
 }
 
 func TestAntithesisSuiteInSimulation(t *testing.T) {
-	testtier.Full(t, "simulates images")
+	testtier.Nightly(t, "simulates images")
 	checkSuite(t, "sim", project.repeat)
 }
 
@@ -30,7 +30,7 @@ func TestAntithesisSuiteInDocker(t *testing.T) {
 }
 
 func TestSimulatedImporter(t *testing.T) {
-	testtier.Full(t, "simulates Redis and shell scripts")
+	testtier.Nightly(t, "simulates Redis and shell scripts")
 	p := newProject(t, "redis-server", "redis-cli")
 	p.must(os.CopyFS(filepath.Join(p.dir, "importer"), os.DirFS("../../examples/importer")))
 	const line = "run importer/redis.yaml --world sim --seed 1 --rate 2 --warmup 500ms --duration 2s --recovery 500ms --nemesis "

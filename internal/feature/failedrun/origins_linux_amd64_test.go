@@ -130,7 +130,7 @@ type origin struct {
 var origins = []origin{
 	{name: "command", command: "rashomon run store.yaml" + trialFlags, nightly: true},
 	{name: "hunt", command: "rashomon hunt store.yaml --shrink 1s" + trialFlags, shrinks: true, nightly: true},
-	{name: "campaign", command: "rashomon campaign --target store.yaml --seeds 1 --shrink 1s --dir runs" + trialFlags, shrinks: true},
+	{name: "campaign", command: "rashomon campaign --target store.yaml --seeds 1 --shrink 1s --dir runs" + trialFlags, shrinks: true, nightly: true},
 	{name: "compare", command: "rashomon compare store.yaml" + trialFlags, nightly: true},
 	{name: "Compare", command: "go test -run ^TestCompare$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestCompare$", shrinks: true, nightly: true},
 	{name: "Run", command: "go test -run ^TestRun$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestRun$", shrinks: true},
