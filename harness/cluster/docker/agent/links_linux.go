@@ -181,7 +181,7 @@ func (l *links) rules(peers map[source]*link) []rule {
 			forPorts = append(forPorts, slices.Concat(tcpPort(destinationPort, from.ports[0]), r), slices.Concat(tcpPort(sourcePort, from.ports[1]), r))
 		}
 	}
-	return append(forPorts, forLinks...)
+	return exceptOwnResets(append(forPorts, forLinks...))
 }
 
 // isFaulty reports whether any packets of the peer have a fault.

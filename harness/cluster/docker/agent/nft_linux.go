@@ -170,14 +170,19 @@ func notLoopback(device expr.MetaKey) rule {
 // again, to have it duplicated.
 const duplicateMark = 0x72736d6e
 
-// takeMark matches packets with that mark, and clears it.
-func takeMark(mark uint32) rule {
+func hasMark(mark uint32) rule {
 	return rule{
 		&expr.Meta{Key: expr.MetaKeyMARK, Register: 1},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: binaryutil.NativeEndian.PutUint32(mark)},
+	}
+}
+
+// takeMark matches packets with that mark, and clears it.
+func takeMark(mark uint32) rule {
+	return append(hasMark(mark),
 		&expr.Immediate{Register: 1, Data: make([]byte, 4)},
 		&expr.Meta{Key: expr.MetaKeyMARK, SourceRegister: true, Register: 1},
-	}
+	)
 }
 
 // nativeQueue hands packets to a queue. They pass if nobody listens to it.

@@ -23,6 +23,9 @@ import (
 // replyQueueNumber is far from the numbers of the links' queues, which count from 1.
 const replyQueueNumber = 60_000
 
+// resetMark is the firewall mark of the resets that a replyQueue sends.
+const resetMark = 0x72737274
+
 // maxEnded limits replyQueue.ended. It is small, because a port is used again in the end.
 const maxEnded = 16
 
@@ -75,7 +78,28 @@ func (l *links) holdReply(request replyRequest) (_ *lostReply, err error) {
 		return slices.Concat(fromPeer(peer), protocol(expr.CmpOpEq, tcp), l.queue(replyQueueNumber))
 	})
 	l.touched = true
-	return lost, l.nft.transact(func(conn *nftables.Conn) { replaceChain(conn, tableName, "replies", nftables.ChainHookInput, rules) })
+	return lost, l.nft.transact(func(conn *nftables.Conn) {
+		replaceChain(conn, tableName, "replies", nftables.ChainHookInput, exceptOwnResets(rules))
+	})
+}
+
+// exceptOwnResets exempts a replyQueue's resets from the rules. If one were queued or dropped, a retransmission of the
+// reply could reach the caller first.
+func exceptOwnResets(rules []rule) []rule {
+	if len(rules) == 0 {
+		return nil
+	}
+	return slices.Insert(rules, 0, slices.Concat(hasMark(resetMark), verdict(expr.VerdictAccept)))
+}
+
+// openResetSocket returns a raw socket whose packets have resetMark, or -1 if that is not permitted.
+func openResetSocket() int {
+	raw, err := unix.Socket(unix.AF_INET, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.IPPROTO_RAW)
+	if err != nil {
+		return -1
+	}
+	_ = unix.SetsockoptInt(raw, unix.SOL_SOCKET, unix.SO_MARK, resetMark) // It needs no more privilege than the queue.
+	return raw
 }
 
 func openReplyQueue(fail func(error)) (*replyQueue, error) {
@@ -87,10 +111,7 @@ func openReplyQueue(fail func(error)) (*replyQueue, error) {
 		return nil, fmt.Errorf("nfqueue: %w", err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	q := &replyQueue{nf: nf, cancel: cancel, raw: -1}
-	if raw, err := unix.Socket(unix.AF_INET, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.IPPROTO_RAW); err == nil {
-		q.raw = raw
-	}
+	q := &replyQueue{nf: nf, cancel: cancel, raw: openResetSocket()}
 	err = errors.Join(nf.SetOption(netlink.NoENOBUFS, true), nf.Con.SetReadBuffer(receiveBuffer))
 	if err == nil {
 		err = nf.RegisterWithErrorFunc(ctx, q.arrive, afterQueueError(ctx, fail))

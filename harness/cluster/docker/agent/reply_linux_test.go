@@ -1,0 +1,94 @@
+package agent
+
+import (
+	"errors"
+	"net"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
+
+// call returns both ends of a connection that the node opened.
+func (w *world) call(t *testing.T) (caller, server net.Conn) {
+	t.Helper()
+	var listener net.Listener
+	w.peer.do(t, func() (err error) {
+		listener, err = new(net.ListenConfig).Listen(t.Context(), "tcp4", peerAddr.String()+":0")
+		return err
+	})
+	defer listener.Close()
+	w.node.do(t, func() (err error) {
+		caller, err = new(net.Dialer).DialContext(t.Context(), "tcp4", listener.Addr().String())
+		return err
+	})
+	t.Cleanup(func() { caller.Close() })
+	server, err := listener.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { server.Close() })
+	return caller, server
+}
+
+func (w *world) askHold(t *testing.T, request replyRequest) *lostReply {
+	t.Helper()
+	request.Hold = 1
+	response, err := w.client.Do(t.Context(), Request{Reply: &request})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return response.Reply
+}
+
+func (w *world) signalAgent(t *testing.T, signal syscall.Signal) {
+	t.Helper()
+	if err := w.agent.Process.Signal(signal); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func sendReply(t *testing.T, server net.Conn) {
+	t.Helper()
+	if _, err := server.Write([]byte("reply")); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantReset(t *testing.T, caller net.Conn) {
+	t.Helper()
+	if err := caller.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
+		t.Fatal(err)
+	}
+	if n, err := caller.Read(make([]byte, 16)); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("the caller read %d bytes and the error %v, want a reset", n, err)
+	}
+}
+
+// On a busy machine, the server sends its reply again before the agent has seen the first copy.
+func TestRetransmissionDoesNotOvertakeTheReset(t *testing.T) {
+	const twoRetransmissions = 700 * time.Millisecond
+	w := newWorld(t, cluster.DelayFault)
+	caller, server := w.call(t)
+	w.askHold(t, replyRequest{Peers: peerAddrs, Cut: true})
+	w.signalAgent(t, syscall.SIGSTOP)
+	sendReply(t, server)
+	time.Sleep(twoRetransmissions)
+	w.signalAgent(t, syscall.SIGCONT)
+	wantReset(t, caller)
+}
+
+func TestLinkDoesNotLoseTheReset(t *testing.T) {
+	w := newWorld(t, cluster.CutFault, cluster.DelayFault)
+	caller, server := w.call(t)
+	w.askHold(t, replyRequest{Peers: peerAddrs})
+	sendReply(t, server)
+	for w.askHold(t, replyRequest{}) == nil {
+		time.Sleep(replyPoll)
+	}
+	w.set(t, cluster.Condition{Cut: cluster.Silent})
+	w.askHold(t, replyRequest{Release: true})
+	w.set(t, cluster.Condition{})
+	wantReset(t, caller)
+}
