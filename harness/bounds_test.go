@@ -57,6 +57,17 @@ func TestTrialOutlastsABound(t *testing.T) {
 	}
 }
 
+func TestWarmUpThatEndsEarlyIsNotOutlasted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		recorded, result := run(t, &store{}, func(trial *harness.Trial) {
+			trial.Operations, trial.Quiet, trial.Duration = 200, time.Hour, 0
+		})
+		if began := recorded.PhaseBegins(history.Final); began > time.Minute || result.AsClaimed != checker.AsClaimed {
+			t.Errorf("the final reads began at %v:\n%s", began, harness.Summary(recorded, result))
+		}
+	})
+}
+
 // A writesOnN1 client is refused updates by the other nodes, so that a search for the leader leaves those.
 type writesOnN1 struct{ lateClient }
 

@@ -137,7 +137,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 	var readBack final.ReadBack
 	if !r.measured { // Otherwise, the compared trial makes these checks.
 		if r.automatic.duration {
-			reads.OutlastBounds(ctx, r.Quiet, r.restartsAtEnd())
+			reads.OutlastBounds(ctx, min(r.Quiet, r.healed), r.restartsAtEnd()) // The warm-up may have ended early.
 		}
 		reads.DetectReadRepair(ctx, workers.unread.Keys())
 		readBack = r.readBack(reads)
