@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestCheckBank(t *testing.T) {
@@ -203,6 +204,7 @@ func hardBank() *history.Run {
 
 // What the bank property does not decide is left open, and said.
 func TestBankPropertyAlone(t *testing.T) {
+	testtier.Full(t, "searches until its memory is used up")
 	r := Check(t.Context(), hardBank(), Bank(2, 1_000_000), Options{Budget: Budget{Time: time.Hour, MemoryBytes: 8 << 20}})
 	if r.Verdict != Valid || r.Bank.Ordered || r.Decisions[0].Engine != Polynomial || !strings.Contains(r.Decisions[0].Why, "the search for an ordering was inconclusive") {
 		t.Errorf("%s, ordered %v: %v", r.Verdict, r.Bank.Ordered, r.Decisions)

@@ -4,7 +4,7 @@
 // expected verdict and counts follow from the store's record and the rules in the manual, never from the checker.
 // Where clients may be unable to tell what happened, a cell accepts each verdict that the rules permit.
 //
-// The fast tier runs a sample, and the nightly tier every cell. To run some of them:
+// The full tier runs a sample, and the nightly tier every cell. To run some of them:
 //
 //	RASHOMON_NIGHTLY_TESTS=1 go test ./benchmarks/verdicts -v -run 'TestMatrix/^lag$/^set$/^converges$'
 package verdicts

@@ -55,6 +55,7 @@ func allCells() []cell {
 }
 
 func TestMatrix(t *testing.T) {
+	testtier.Full(t, "runs many simulated trials")
 	cells := allCells()
 	if !testtier.NightlyEnabled() {
 		rand.New(rand.NewPCG(1, 0)).Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })

@@ -10,9 +10,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func shortTrial(t *testing.T, world cluster.World, s service, faults string) harness.Trial {
@@ -26,6 +28,9 @@ func shortTrial(t *testing.T, world cluster.World, s service, faults string) har
 // The server that retries applies exactly those increments twice whose replies were lost.
 func TestLostReplyRepeatsAnUpdate(t *testing.T) {
 	inEachWorld(t, func(t *testing.T, world cluster.World) {
+		if world.Name() == docker.World().Name() {
+			testtier.Nightly(t, "repeats the trials of netns, which has the same agent")
+		}
 		const faults = "lostreply:every=100ms:for=50ms"
 		recorded, _ := run(t, shortTrial(t, world, retry, faults), checker.NotAsClaimed)
 		modes := xslices.Distinct(xslices.Map(injected(recorded), func(e history.Event) string { return e.Mode }))

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -99,6 +100,7 @@ func wantDrawn(t *testing.T, trials []spec.Trial, present, absent []string) {
 }
 
 func TestEverythingSupportedIsDrawn(t *testing.T) {
+	testtier.Full(t, "draws many trials")
 	c := raftConfig()
 	c.Trial.Target.Moments = []*regexp.Regexp{regexp.MustCompile(`votes, "yes"$`)}
 	inject := func(context.Context, nemesis.Hit) (string, error) { return "", nil }

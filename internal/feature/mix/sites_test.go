@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 	"github.com/rashomon-io/rashomon/nemesis"
@@ -42,6 +43,7 @@ func runWithVisits(t *testing.T, file string) string {
 }
 
 func TestSeedsAimAtVisitedSites(t *testing.T) {
+	testtier.Full(t, "draws a thousand trials")
 	usual, rare := runWithVisits(t, "example.com/store/wal/wal.go"), runWithVisits(t, "example.com/store/snap/snap.go")
 	const rareIndex = 3
 	runDir := func(index int) string { return map[bool]string{false: usual, true: rare}[index == rareIndex] }
