@@ -26,7 +26,7 @@ jobs:
       # tell root about a clone that is another user's.
       # The netns world needs user namespaces, which Ubuntu restricts.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - run: sudo env "PATH=$PATH" GOFLAGS=-buildvcs=false .ci/run
+      - run: sudo env "PATH=$PATH" GOFLAGS=-buildvcs=false RASHOMON_NO_PULL= .ci/run
 
   macos:
     runs-on: macos-latest

@@ -24,4 +24,4 @@ jobs:
       # tell root about a clone that is another user's.
       # The netns world needs user namespaces, which Ubuntu restricts.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - run: sudo env "PATH=$PATH" GOFLAGS=-buildvcs=false .ci/nightly
+      - run: sudo env "PATH=$PATH" GOFLAGS=-buildvcs=false RASHOMON_NO_PULL= .ci/nightly

@@ -17,6 +17,8 @@
 // result, the commit and the machine. KIND says what the result is: "table" for the rows of Markdown that they print,
 // "comparison" for the first table of a comparison, and "page" for commands that write a page of their own.
 //
+// The commands pull no images, because the pages name the versions of Debian's packages.
+//
 // A section whose commands fail is left as it was. The others still run, and the exit status is then 1.
 package main
 
@@ -32,6 +34,8 @@ import (
 	"os/signal"
 	"path/filepath"
 	"syscall"
+
+	"github.com/rashomon-io/rashomon/internal/world/registry"
 )
 
 func main() {
@@ -86,7 +90,7 @@ func (r regenerator) regenerateAll(ctx context.Context, sections []section) erro
 func (r regenerator) regenerate(ctx context.Context, s section) error {
 	var output bytes.Buffer
 	shell := exec.CommandContext(ctx, "sh", "-ec", s.commands)
-	shell.Env = append(os.Environ(), "PATH="+r.bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	shell.Env = append(os.Environ(), "PATH="+r.bin+string(os.PathListSeparator)+os.Getenv("PATH"), registry.NoPull+"=1")
 	shell.Stdout, shell.Stderr = io.MultiWriter(&output, r.log), r.log
 	// An interrupt reaches all of the shell's children, which then remove their clusters.
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

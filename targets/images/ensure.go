@@ -12,6 +12,8 @@ import (
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
+
+	"github.com/rashomon-io/rashomon/internal/world/registry"
 )
 
 // Bounds of what may take long.
@@ -30,6 +32,8 @@ var refusals sync.Map // of references to errors
 // else its local equivalent, built now. An equivalent is preferred to a pull so
 // that later processes do not wait for the registry again; "docker pull" ends
 // its use.
+//
+// If the environment variable RASHOMON_NO_PULL is not empty, no registry is asked.
 //
 // Pulls are anonymous. Each step writes one line to progress. Ensure may be
 // called concurrently; concurrent builds, of other processes too, wait for each
@@ -86,6 +90,9 @@ func (d Definition) ensure(ctx context.Context, engine *client.Client, say func(
 
 // refused returns nil if the image could be pulled.
 func refused(ctx context.Context, engine *client.Client, name string, say func(string)) error {
+	if err := registry.CheckPull(); err != nil {
+		return err
+	}
 	if err, known := refusals.Load(name); known {
 		return err.(error)
 	}

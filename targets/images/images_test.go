@@ -20,6 +20,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/world/registry"
 )
 
 // The equivalents are built unless they are present already, and stay.
@@ -157,6 +158,7 @@ func TestPull(t *testing.T) {
 }
 
 func TestErrorsSayWhatWasTried(t *testing.T) {
+	t.Setenv(registry.NoPull, "")
 	pulls := 0
 	engine := fakeEngine(t, func(w http.ResponseWriter, _ *http.Request) {
 		pulls++
@@ -179,6 +181,17 @@ func TestErrorsSayWhatWasTried(t *testing.T) {
 		if pulls != before+1 {
 			t.Errorf("%s: %d attempts to pull, want one that is remembered", test.image, pulls-before)
 		}
+	}
+}
+
+func TestNoPullGoesStraightToTheLocalBuild(t *testing.T) {
+	t.Setenv(registry.NoPull, "1")
+	t.Setenv("PATH", t.TempDir())
+	engine := fakeEngine(t, func(http.ResponseWriter, *http.Request) { t.Error("the engine was asked to pull") })
+	_, err := Ensure(t.Context(), engine, "redis:7", io.Discard)
+	const want = "(RASHOMON_NO_PULL is set) and so did the local build (mmdebstrap is not installed"
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("error is %v, want %q", err, want)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/internal/world/registry"
 )
 
 // engineTimeout bounds one piece of work of the engine, such as making a node. An agent that
@@ -81,8 +82,15 @@ func (e *engine) imageOf(ctx context.Context, container cluster.Container, progr
 			return image, err
 		}
 	}
-	defer lifecycle.Progress(progress, "pulling image "+mirrored)()
-	return mirrored, e.pull(ctx, mirrored)
+	err := registry.CheckPull()
+	if err == nil {
+		defer lifecycle.Progress(progress, "pulling image "+mirrored)()
+		err = e.pull(ctx, mirrored)
+	}
+	if err != nil {
+		return mirrored, fmt.Errorf("image %s is not available locally and cannot be pulled (for a built-in target, run `rashomon images TARGET` with the same options to build an equivalent image): %w", mirrored, err)
+	}
+	return mirrored, nil
 }
 
 func (e *engine) pull(ctx context.Context, image string) error {
@@ -95,8 +103,5 @@ func (e *engine) pull(ctx context.Context, image string) error {
 	if err != nil && authErr != nil {
 		err = fmt.Errorf("%w (pulled without credentials: %w)", err, authErr)
 	}
-	if err != nil {
-		return fmt.Errorf("image %s is not available locally and cannot be pulled (for a built-in target, run `rashomon images TARGET` with the same options to build an equivalent image): %w", image, err)
-	}
-	return nil
+	return err
 }

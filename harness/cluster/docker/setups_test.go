@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/moby/moby/api/pkg/authconfig"
@@ -157,6 +158,39 @@ func TestPullUsesOnlyItsRegistrysCredentials(t *testing.T) {
 		if pullErr == nil || strings.Contains(pullErr.Error(), "token expired") != (image == "127.0.0.1:1/store") {
 			t.Errorf("%s: got error %v; only the failing helper's registry should mention it", image, pullErr)
 		}
+	}
+}
+
+func TestNoPullKeepsTrialsFromPulling(t *testing.T) {
+	var pulls atomic.Int32
+	socket := filepath.Join(shortTempDir(t), "docker.sock")
+	listener, err := net.Listen("unix", socket)
+	must(t, err)
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/images/create") {
+			pulls.Add(1)
+		} else if strings.Contains(r.URL.Path, "/images/") {
+			http.NotFound(w, r)
+			return
+		}
+		io.WriteString(w, `{"Os":"linux","Arch":"amd64"}`)
+	})}
+	go server.Serve(listener)
+	defer server.Close()
+	t.Setenv("DOCKER_HOST", "unix://"+socket)
+	e, err := connect(t.Context())
+	must(t, err)
+	defer e.close()
+	missing := cluster.Container{Image: "127.0.0.1:1/store"}
+
+	t.Setenv("RASHOMON_NO_PULL", "1")
+	_, err = e.imageOf(t.Context(), missing, nil)
+	if err == nil || !strings.HasSuffix(err.Error(), "RASHOMON_NO_PULL is set") || pulls.Load() != 0 {
+		t.Errorf("got %d pulls and error %v; want no pull, and an error that names the variable", pulls.Load(), err)
+	}
+	t.Setenv("RASHOMON_NO_PULL", "")
+	if _, err = e.imageOf(t.Context(), missing, nil); err != nil || pulls.Load() != 1 {
+		t.Errorf("without the variable, got %d pulls and error %v; want one pull", pulls.Load(), err)
 	}
 }
 
