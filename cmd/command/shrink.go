@@ -38,8 +38,8 @@ and nodes. It uses the whole time limit unless it gets down to one fault and two
 operations. Up to ten final replays show how reliably the result fails. In the
 simulation, it then traces the result, and counts how often that fails with other seeds.
 
-The search of a simulated run gets half of --for, and those steps the rest. Builds do not
-count, and the replays that are running at the limit finish. With a limit under 30 s, the
+The search of a simulated run gets half of --for, and those steps the rest. Builds and
+aging do not count, and the first replay always finishes. With a limit under 30 s, the
 steps go on for up to 45 s if too few runs have failed to confirm a fix.
 
 The result is a new run directory with a report; replay it with

@@ -2,7 +2,6 @@ package failedrun
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -78,13 +77,7 @@ func (r *Run) Explain(limit time.Duration) (history.Explanation, error) {
 	if err != nil {
 		return history.Explanation{}, err
 	}
-	timer := time.AfterFunc(time.Until(x.end), func() { replayers.stop(errOutOfTime) })
-	defer func() {
-		if !timer.Stop() { // a later step starts new ones
-			replayers.close()
-			r.replayers = nil
-		}
-	}()
+	defer r.stopReplaysAt(x.end)()
 	var counting time.Duration
 	if !r.Similar.Sufficient() {
 		counting = limit / countingShare
@@ -98,9 +91,6 @@ func (r *Run) Explain(limit time.Duration) (history.Explanation, error) {
 	}
 	return explanation, errors.Join(err, r.report())
 }
-
-// errOutOfTime is the cause with which the limit of [Run.Explain] stops the replayers.
-var errOutOfTime = errors.New("the time limit has passed")
 
 // newExplainer replays a simulated case once, to learn which code it runs and how long a replay takes.
 func newExplainer(r *replayers, c *Case, limit time.Duration) (*explainer, error) {
@@ -142,7 +132,7 @@ func (x *explainer) explain(spare time.Duration) (history.Explanation, error) {
 	if len(x.search.samples) == 0 && x.firstErr != nil {
 		return history.Explanation{}, fmt.Errorf("cannot continue the run: %w", x.firstErr)
 	}
-	if x.ctx.Err() != nil && !errors.Is(context.Cause(x.ctx), errOutOfTime) {
+	if x.ctx.Err() != nil && !x.outOfTime() {
 		earlier, err := ReadExplanation(x.c.Run.Dir)
 		if len(x.search.samples) == 0 || err == nil && earlier.Unclear == "" { // an interrupted search knows less
 			return history.Explanation{}, x.ctx.Err()

@@ -60,6 +60,11 @@ func (r *replayers) close() {
 	r.stop(nil)
 }
 
+// errOutOfTime is the cause with which a step's time limit stops the replayers.
+var errOutOfTime = errors.New("the time limit has passed")
+
+func (r *replayers) outOfTime() bool { return errors.Is(context.Cause(r.ctx), errOutOfTime) }
+
 // ErrDiffers means that the replay of a run has another history.
 var ErrDiffers = errors.New("the replay differs from the recorded run; if the code or Rashomon has changed, or if harness.Check " +
 	"recorded it without the deterministic runtime, shrink the run and use the result")

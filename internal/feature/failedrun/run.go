@@ -119,6 +119,19 @@ func (r *Run) start() (*replayers, error) {
 	return r.replayers, err
 }
 
+// stopReplaysAt ends the replays that are running at a deadline. The replayers must have been started, and the caller
+// must call release when its step is over.
+func (r *Run) stopReplaysAt(deadline time.Time) (release func()) {
+	replayers := r.replayers
+	timer := time.AfterFunc(time.Until(deadline), func() { replayers.stop(errOutOfTime) })
+	return func() {
+		if !timer.Stop() { // a later step starts new ones
+			replayers.close()
+			r.replayers = nil
+		}
+	}
+}
+
 // inspect returns the case and its processes.
 func (r *Run) inspect() (*Case, *replayers, error) {
 	c, err := r.Case()
@@ -159,76 +172,4 @@ func (r *Run) trace(limit budget) error {
 	shown.Violation = c.foremost
 	_, err = replayers.examine(&shown, limit)
 	return errors.Join(err, r.report())
-}
-
-// A Shrunk is the smallest run that [Run.Shrink] has found.
-type Shrunk struct {
-	shrink.Result
-	Anomaly anomaly.Name // the one that was kept
-	Similar fixcheck.Record
-}
-
-// Shrink saves the smallest run that shows the same violation in a new directory in parent, with its evidence and the
-// counts of its similar runs. The limit and the errors are those of [shrink.Finding.Shrink], so the evidence takes further time.
-func (r *Run) Shrink(limit time.Duration, parent string) (Shrunk, error) {
-	return r.shrink(limit, parent, func(small *Run, searched time.Duration) error {
-		small.Warn("trace", small.Trace())
-		return small.Count(searched/2, fixcheck.MaxCountTime)
-	})
-}
-
-// shortLimit is the least time limit that holds. A shorter one would rarely leave enough failed runs to confirm a fix,
-// so tracing and counting may each use the difference.
-const shortLimit = 30 * time.Second
-
-// ShrinkWithin is like [Run.Shrink], but gives the search only half of the limit, and the evidence what remains. The time
-// begins when the run's worker has been built.
-func (r *Run) ShrinkWithin(limit time.Duration, parent string) (Shrunk, error) {
-	if _, err := r.Finding(); err != nil || !r.Manifest.Virtual {
-		return r.Shrink(limit, parent)
-	}
-	if err := r.Build(); err != nil {
-		return Shrunk{}, err
-	}
-	end := time.Now().Add(limit)
-	return r.shrink(limit/2, parent, func(small *Run, _ time.Duration) error {
-		left := func() time.Duration { return max(time.Until(end), shortLimit-limit) }
-		small.Warn("trace", small.trace(budget{replays: briefBudget.replays, time: min(briefBudget.time, left()/2)}))
-		return small.Count(time.Until(end)/2, left())
-	})
-}
-
-// shrink searches for as long as the limit. If the run is simulated, it then passes the result to addEvidence.
-func (r *Run) shrink(limit time.Duration, parent string, addEvidence func(small *Run, searched time.Duration) error) (shrunk Shrunk, err error) {
-	finding, err := r.Finding()
-	if err == nil {
-		shrunk.Anomaly, err = finding.Violation.Anomaly, r.Build()
-	}
-	if err != nil {
-		return shrunk, err
-	}
-	shrunk.Result, err = finding.Shrink(r.ctx, r.options.Worker, shrink.Options{For: limit, Parent: parent, Command: r.replayCommand, Progress: r.options.Progress})
-	if err != nil {
-		return shrunk, err
-	}
-	small, err := Open(r.ctx, shrunk.Run.Dir, r.options)
-	if err != nil {
-		return shrunk, err
-	}
-	defer small.Close()
-	if r.Manifest.Virtual && r.ctx.Err() == nil { // in real time, the final replays of the search are the counts
-		small.Similar.Trial = r.Similar.Trial
-		err = errors.Join(addEvidence(small, shrunk.Limit), small.report())
-	}
-	shrunk.Similar = small.Similar
-	return shrunk, err
-}
-
-// Finding reads the run as [Run.Shrink] does.
-func (r *Run) Finding() (_ *shrink.Finding, err error) {
-	err = r.refuseSaved()
-	if err == nil && r.finding == nil {
-		r.finding, err = shrink.Load(r.name, r.options.Anomaly)
-	}
-	return r.finding, err
 }
