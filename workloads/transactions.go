@@ -24,6 +24,7 @@ type Mix struct {
 	Registers bool
 	// Shapes are those of transactions, each as often as the others. A letter stands for a key,
 	// which a small one reads, and a capital changes: "abA" reads two and then changes the first.
+	// Consecutive letters stand for consecutive keys, from a random first one.
 	// Without shapes, a transaction has one to six steps of any kind, on any keys, of which
 	// some are much more popular than others.
 	Shapes []string
@@ -34,7 +35,7 @@ var Mixes = []Mix{
 	{Name: "list-append"},
 	{Name: "rw-register", Registers: true},
 	{Name: "long-fork", Shapes: []string{"A", "abc"}},           // two see two changes in different orders
-	{Name: "write-skew", Shapes: []string{"abA"}},               // two change what the other has read
+	{Name: "write-skew", Shapes: []string{"abA", "abB"}},        // two change what the other has read
 	{Name: "txn-lock", Registers: true, Shapes: []string{"aA"}}, // two change what both have read: a lost update
 	{Name: "monotonic", Shapes: []string{"A", "a"}},             // one sees less than before
 	{Name: "txn-bank", Shapes: []string{"AB", "abcde"}},         // one sees half of a transfer, which both accounts' books have

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -167,4 +168,29 @@ func TestKeysOfTransactions(t *testing.T) {
 		}
 		seen[key] = mix.Name
 	}
+}
+
+// With a cycle of only two transactions, the anomaly also occurs when few transactions overlap.
+func TestTwoTransactionsSufficeForWriteSkew(t *testing.T) {
+	mix := workloads.Mixes[slices.IndexFunc(workloads.Mixes, func(m workloads.Mix) bool { return m.Name == "write-skew" })]
+	generator := (&workloads.Transactions{Mix: mix}).Generators([]harness.Worker{worker(0)})[0]
+	type dependency struct{ read, changed any }
+	seen := map[dependency]bool{}
+	for range 50 {
+		o, _ := generator.Next(&harness.Turn{})
+		var steps [][3]any
+		if err := o.Input.Decode(&steps); err != nil {
+			t.Fatal(err)
+		}
+		changed := steps[len(steps)-1][1]
+		for _, step := range steps {
+			if read := step[1]; read != changed {
+				if seen[dependency{read: changed, changed: read}] {
+					return
+				}
+				seen[dependency{read, changed}] = true
+			}
+		}
+	}
+	t.Errorf("no two transactions change what the other has read: %v", seen)
 }
