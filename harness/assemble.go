@@ -52,7 +52,7 @@ func (r *run) assemble() {
 		AtMost: func(wait time.Duration) time.Duration {
 			return r.limits().AtMost(r.inspection.CatchUpLimit(wait), limits.ForCheck)
 		},
-		List: target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Sometimes: target.Sometimes, Driven: target.Drivers != nil,
+		List: target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Tally: r.tally, Driven: target.Drivers != nil,
 	}
 	if target.ReplicatedLog.Read != nil && !r.isShared() {
 		r.prober.ReadLog = r.evidence.ReadLog

@@ -66,7 +66,7 @@ func (r *run) prepareDrivers(ctx context.Context) (err error) {
 		return nil
 	}
 	r.drivers, err = driving.New(ctx, r.Target.Drivers, driving.Config{
-		Cluster: clientSide{r.members}, Serving: r.members.Serving, Guard: r.guard, Secrets: r.secrets, Dir: r.files,
+		Cluster: clientSide{r.members}, Serving: r.members.Serving, Guard: r.guard, Secrets: r.secrets, Dir: r.files, Tally: r.tally,
 		Seed: r.Seed, Random: random(r.Seed, driversStream), Rate: r.Rate, LeaderOnly: r.Target.LeaderOnly, Logf: r.tell,
 	})
 	if err == nil {

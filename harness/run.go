@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/assertions"
 	"github.com/rashomon-io/rashomon/harness/internal/coverage"
 	"github.com/rashomon-io/rashomon/harness/internal/driving"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
@@ -49,6 +50,7 @@ type run struct {
 	drivers *driving.Runner  // nil if the target has none
 	leaders *leaderQuery     // nil if the system has no leader
 	sampler *probing.Sampler // nil if the target has no probe
+	tally   *assertions.Tally
 
 	// Set by record.
 	recorder *history.Recorder
@@ -197,6 +199,7 @@ func (r *run) build(ctx context.Context, env *runenv.Env) error {
 	r.members.Cluster, r.leaders = all, r.queriedLeaders()
 	r.clients = &clients{trial: r.Trial, cluster: r.members, guard: r.guard}
 	r.sampler = r.Target.Probe.sampler(r.members, r.guard, r.probeTimeout())
+	r.tally = assertions.NewTally(r.Target.Sometimes, r.secrets)
 	return nil
 }
 
@@ -336,5 +339,8 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 	options.Drawing = filepath.Join(r.Dir, history.PorcupineFile)
 	result = r.Workload.Check(ctx, recorded, options)
 	r.watch.restarts.report(&result)
+	if r.drivers != nil {
+		result.Warnings = append(result.Warnings, r.drivers.Warnings()...)
+	}
 	return recorded, result, history.WriteJSON(filepath.Join(r.Dir, history.ResultFile), result)
 }

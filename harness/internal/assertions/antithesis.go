@@ -112,7 +112,7 @@ func (t *Tally) addAntithesis(node string, event antithesisEvent) {
 	if details == "null" || details == "{}" {
 		details = ""
 	}
-	found := t.add(node, k, holds && *a.Hit, clip(details))
+	found := t.add(node, k, holds && *a.Hit, clip(t.secrets.Mask(details)))
 	if found != nil && (found.Location == "" || found.Node == node && found.Failed == 1 && !holds) {
 		switch at := a.Location; {
 		case at.File != "" && at.Line > 0:

@@ -41,7 +41,7 @@ func TestScanAntithesis(t *testing.T) {
 		"no location":          {at(""), "[{always m 0 1 n1   true}] 0"},
 		"unknown type":         {event("never", "m", true, true, false), "[] 1"},
 	} {
-		tally := NewTally(nil)
+		tally := NewTally(nil, nil)
 		err := tally.ScanAntithesis("n1", strings.NewReader(c.output))
 		if all, reasons := tally.Result(); err != nil || fmt.Sprint(all, len(reasons)) != c.want {
 			t.Errorf("%s: got %v, %q, %v; want %s", name, all, reasons, err, c.want)

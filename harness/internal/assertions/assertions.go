@@ -3,24 +3,24 @@
 package assertions
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/assert"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 )
 
 const (
 	// maxNames bounds the assertions of a run. One failed always is recorded beyond it.
 	maxNames  = 1000
-	maxLine   = 64 << 10 // bytes of a line that are searched
+	maxLine   = 64 << 10 // bytes of a line that are searched at a time
 	maxText   = 500      // bytes of a name or of details that are kept
 	maxErrors = 3
 )
@@ -41,13 +41,14 @@ type Tally struct {
 	found    map[key]*history.Assertion
 	failed   bool // whether found has a failed always
 	errors   []string
-	lines    *bufio.Reader
+	secrets  *secrets.Set
+	scanning sync.Mutex // held by a Stream
 }
 
 // NewTally returns a Tally with the declared sometimes assertions. Each holds once a line
 // matches its pattern, which may be nil.
-func NewTally(sometimes map[string]*regexp.Regexp) *Tally {
-	t := &Tally{patterns: map[string]*regexp.Regexp{}, found: map[key]*history.Assertion{}, lines: bufio.NewReaderSize(nil, maxLine)}
+func NewTally(sometimes map[string]*regexp.Regexp, masked *secrets.Set) *Tally {
+	t := &Tally{patterns: map[string]*regexp.Regexp{}, found: map[key]*history.Assertion{}, secrets: masked}
 	for name, pattern := range sometimes {
 		t.found[key{history.Sometimes, name}] = &history.Assertion{Kind: history.Sometimes, Name: name}
 		if pattern != nil {
@@ -59,23 +60,15 @@ func NewTally(sometimes map[string]*regexp.Regexp) *Tally {
 
 // Scan reads one log of a node.
 func (t *Tally) Scan(node string, log io.Reader) error {
-	t.lines.Reset(log)
-	for {
-		line, err := t.lines.ReadSlice('\n')
-		t.scanLine(node, bytes.TrimRight(line, " \t\r\n"), err == nil)
-		for errors.Is(err, bufio.ErrBufferFull) {
-			_, err = t.lines.ReadSlice('\n')
-		}
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-	}
+	stream := Stream{Tally: t, Node: node}
+	_, err := io.Copy(&stream, log)
+	stream.Flush()
+	return err
 }
 
 func (t *Tally) scanLine(node string, line []byte, complete bool) {
+	t.scanning.Lock()
+	defer t.scanning.Unlock()
 	for name, pattern := range t.patterns {
 		if pattern.Match(line) {
 			t.found[key{history.Sometimes, name}].Held++
@@ -89,11 +82,12 @@ func (t *Tally) scanLine(node string, line []byte, complete bool) {
 	if match == nil {
 		// A node may be killed while it writes a line, which the world's own mark then completes.
 		if complete && !bytes.Contains(line, []byte("--- "+node+" ")) {
-			t.AddError(fmt.Sprintf("%s logged %.200q (want %s always|sometimes true|false [NAME] DETAILS)", node, line, assert.Marker))
+			t.AddError(fmt.Sprintf("%s logged %.200q (want %s always|sometimes true|false [NAME] DETAILS)", node, t.secrets.Mask(string(line)), assert.Marker))
 		}
 		return
 	}
-	t.add(node, key{history.AssertionKind(match[1]), clip(match[3])}, strings.EqualFold(match[2], "true"), clip(match[4]))
+	name, details := t.secrets.Mask(match[3]), t.secrets.Mask(match[4])
+	t.add(node, key{history.AssertionKind(match[1]), clip(name)}, strings.EqualFold(match[2], "true"), clip(details))
 }
 
 // add counts one evaluation, and returns the assertion unless there are too many.

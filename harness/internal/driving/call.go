@@ -1,6 +1,7 @@
 package driving
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -25,7 +26,7 @@ var (
 
 // call runs a driver once. It records the run if the trial has begun.
 func (r *Runner) call(ctx context.Context, d *drivers.Driver, purpose driverrun.Purpose) driverrun.Run {
-	nodes, out := r.Serving(), new(output)
+	nodes, out := r.Serving(), newOutput(r.Tally)
 	turn := int(r.turn.Load())
 	call := drivers.Call{
 		Cluster: r.Cluster, Nodes: nodes, Node: nodes[turn%len(nodes)], Seed: r.Seed, Number: int(r.runs.Add(1)), Dir: r.dir, Logs: r.logs(), Output: out,
@@ -40,7 +41,10 @@ func (r *Runner) call(ctx context.Context, d *drivers.Driver, purpose driverrun.
 	if err == nil && d.History != nil {
 		err = r.saveHistory(ctx, d, call)
 	}
-	text := out.String()
+	if err == nil && slices.Contains(r.plan.Expected, d.Name) {
+		_, _ = out.Write([]byte(assertion(d.Name, true))) // It never fails.
+	}
+	text := out.finish()
 	r.conclude(&run, d, err, text)
 	complete()
 
@@ -50,11 +54,7 @@ func (r *Runner) call(ctx context.Context, d *drivers.Driver, purpose driverrun.
 	} else {
 		r.succeeded.Add(1)
 	}
-	if err == nil && slices.Contains(r.plan.Expected, d.Name) {
-		text += assertion(d.Name, true)
-	}
-	log := filepath.Join(r.logs(), run.LogName())
-	if err := r.budget.save(log, r.Secrets.Mask(text), err != nil && d.Checks); err != nil {
+	if err := r.saveLog(run, text, out.omitted > 0); err != nil {
 		r.Guard.Fail(fmt.Errorf("save the output of a driver: %w", err))
 	}
 	return run
@@ -120,6 +120,9 @@ func (r *Runner) saveHistory(ctx context.Context, d *drivers.Driver, call driver
 	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
 	defer cancel()
 	content, err := d.History(ctx, call)
+	if !bytes.ContainsRune(content, 0) { // Masking would damage a compressed or binary file.
+		content = []byte(r.Secrets.Mask(string(content)))
+	}
 	if err == nil {
 		err = os.WriteFile(filepath.Join(r.Dir, driverrun.HistoryFile), content, 0o666)
 	}

@@ -3,38 +3,57 @@ package driving
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
+
+	"github.com/rashomon-io/rashomon/harness/internal/assertions"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 const (
-	// maxLog limits the bytes that are saved of one run's output, and maxLogs those of all runs that succeed.
-	maxLog, maxLogs = 1 << 20, 64 << 20
+	// maxLog limits the bytes that are saved of one run's output.
+	maxLog = 1 << 20
+	// maxViolationLogs limits those of all runs whose failure is a violation, and maxOtherLogs those of the rest.
+	maxViolationLogs, maxOtherLogs = 16 << 20, 64 << 20
 	// A failure is recorded with at most so many lines of its output, each of a limited length.
 	shownLines, shownBytes = 10, 200
 )
 
-// An output keeps the start and the end of what one run writes. Write may be called concurrently.
+// An output reads the assertions in all that one run writes, and keeps the start and the end. Write may be called concurrently.
 type output struct {
 	mu         sync.Mutex
 	start, end []byte
 	omitted    int
+	assertions assertions.Stream
+	finished   bool // A driver that was abandoned may still write.
+}
+
+func newOutput(tally *assertions.Tally) *output {
+	return &output{assertions: assertions.Stream{Tally: tally, Node: driverrun.LogsDir}}
 }
 
 func (o *output) Write(text []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if o.finished {
+		return len(text), nil
+	}
 	fits := min(len(text), maxLog/2-len(o.start))
 	o.start, o.end = append(o.start, text[:fits]...), append(o.end, text[fits:]...)
 	if excess := len(o.end) - maxLog/2; excess > 0 {
 		o.omitted, o.end = o.omitted+excess, o.end[excess:]
 	}
-	return len(text), nil
+	return o.assertions.Write(text)
 }
 
-func (o *output) String() string {
+// finish returns the text that was kept.
+func (o *output) finish() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.finished = true
+	o.assertions.Flush()
 	if o.omitted == 0 {
 		return string(o.start) + string(o.end)
 	}
@@ -52,17 +71,37 @@ func lastLines(text string) (lines []string) {
 
 // A logBudget limits the size of all logs of runs.
 type logBudget struct {
-	mu    sync.Mutex
-	spent int
+	mu                 sync.Mutex
+	violations, others int // bytes saved
+	incomplete         int // runs whose output was shortened or not saved
 }
 
-// save writes a log, unless it is empty or the budget is spent. One that matters is saved in any case.
-func (b *logBudget) save(path, text string, matters bool) error {
+// saveLog writes the log of a run, unless it is empty or the budget is spent. That of the final check is always saved.
+func (r *Runner) saveLog(run driverrun.Run, text string, shortened bool) error {
+	b := &r.budget
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if text == "" || b.spent+len(text) > maxLogs && !matters {
+	spent, limit := &b.others, maxOtherLogs
+	if run.Failed() {
+		spent, limit = &b.violations, maxViolationLogs
+	}
+	fits := *spent+len(text) <= limit || run.Purpose == driverrun.Check
+	if shortened || !fits {
+		b.incomplete++
+	}
+	if text == "" || !fits {
 		return nil
 	}
-	b.spent += len(text)
-	return os.WriteFile(path, []byte(text), 0o666)
+	*spent += len(text)
+	return os.WriteFile(filepath.Join(r.logs(), run.LogName()), []byte(r.Secrets.Mask(text)), 0o666)
+}
+
+// Warnings describes the limits that were reached. Call it after Close.
+func (r *Runner) Warnings() []string {
+	if r.budget.incomplete == 0 {
+		return nil
+	}
+	const text = "The output of %s of drivers was not saved in full, but its assertions were read. " +
+		"The limits are %d MiB for one run, %d MiB for all violations and %d MiB for all other runs."
+	return []string{fmt.Sprintf(text, plural.Count(r.budget.incomplete, "run"), maxLog>>20, maxViolationLogs>>20, maxOtherLogs>>20)}
 }

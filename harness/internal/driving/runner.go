@@ -17,6 +17,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/assertions"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
@@ -39,6 +40,7 @@ type Config struct {
 	Serving func() []cluster.Node
 	Guard   *guard.Guard
 	Secrets *secrets.Set
+	Tally   *assertions.Tally
 	Dir     string // the run directory
 	Seed    uint64
 	Random  *rand.Rand
@@ -93,7 +95,7 @@ func New(ctx context.Context, source drivers.Source, c Config) (_ *Runner, err e
 	for _, name := range r.plan.Expected {
 		expected.WriteString(assertion(name, false))
 	}
-	if err := cmp.Or(os.MkdirAll(r.logs(), 0o777), r.budget.save(filepath.Join(r.logs(), "expected.log"), expected.String(), true)); err != nil {
+	if err := cmp.Or(os.MkdirAll(r.logs(), 0o777), c.Tally.Scan(driverrun.LogsDir, strings.NewReader(expected.String()))); err != nil {
 		return nil, err
 	}
 	// The name is the same in every trial, which a simulation needs.

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -19,7 +18,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 
@@ -28,8 +26,9 @@ type Prober struct {
 	Members *membership.Cluster
 	Guard   *guard.Guard
 	Now     func() time.Duration
-	Dir     string   // the run directory
-	Sampler *Sampler // nil if the target has no probe
+	Dir     string            // the run directory
+	Sampler *Sampler          // nil if the target has no probe
+	Tally   *assertions.Tally // which already has what the drivers have printed
 	// ReadLog returns a node's replicated log. It is nil if there is none.
 	ReadLog func(context.Context, cluster.Node) ([]history.Step, error)
 	// Timeout returns the recovery timeout, and AtMost shortens a wait to the time that the trial has left.
@@ -40,7 +39,6 @@ type Prober struct {
 	List        func(context.Context, cluster.Cluster, cluster.Node) ([]cluster.Node, error)
 	MaxLag      uint64
 	DurableTerm bool
-	Sometimes   map[string]*regexp.Regexp
 	Driven      bool // so that drivers and companions assert too
 
 	views *history.MemberViews // the first lasting disagreement about the members
@@ -155,13 +153,9 @@ func (p *Prober) asserters() []string {
 
 // findAssertions scans the nodes' output, and the log files that have been collected.
 func (p *Prober) findAssertions() (found []history.Assertion, reasons []string) {
-	tally := assertions.NewTally(p.Sometimes)
+	tally := p.Tally
 	for _, node := range p.asserters() {
-		names := []string{"stderr.log", "stdout.log", "data"}
-		if node == driverrun.LogsDir {
-			names, _ = fs.Glob(os.DirFS(filepath.Join(p.Dir, history.LogsDir, node)), "*.log") // The pattern is valid.
-		}
-		for _, name := range names {
+		for _, name := range []string{"stderr.log", "stdout.log", "data"} {
 			err := filepath.WalkDir(filepath.Join(p.Dir, history.LogsDir, node, name), func(path string, entry fs.DirEntry, err error) error {
 				if err != nil || !entry.Type().IsRegular() {
 					return err
