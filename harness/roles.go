@@ -170,8 +170,8 @@ func (t Target) shares(count int) ([]int, error) {
 		default:
 			rest = i
 		}
-		if shares[i] < 0 {
-			return nil, fmt.Errorf("trial: invalid node count %d in %s for role %s (want 0 or more)", shares[i], t, role.Name)
+		if shares[i] < 0 || shares[i] > MaxNodes {
+			return nil, fmt.Errorf("trial: invalid node count %d in %s for role %s (want 0 to %d)", shares[i], t, role.Name, MaxNodes)
 		}
 		left -= shares[i]
 		told = append(told, fmt.Sprintf("%d %s", shares[i], role.Name))

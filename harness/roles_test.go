@@ -130,6 +130,7 @@ func TestRoleThatIsNeverReady(t *testing.T) {
 
 func TestRolesThatDoNotFit(t *testing.T) {
 	for want, roles := range map[string][]harness.Role{
+		"invalid node count 65 in memory for role controller (want 0 to 64)":                {{Name: "controller", Count: exactly(65)}, {Name: "store"}},
 		"the roles of memory (3 controller, 1 router) do not add up to the trial's 5 nodes": {{Name: "controller", Count: exactly(3)}, {Name: "router", Count: exactly(1)}},
 		"the roles of memory (6 controller, 0 store) do not add up to the trial's 5 nodes":  {{Name: "controller", Count: exactly(6)}, {Name: "store"}},
 		"a and b of memory both lack a Count":                                               {{Name: "a"}, {Name: "b"}},

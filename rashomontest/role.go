@@ -111,6 +111,8 @@ func (s System) validateRoles() error {
 			return err
 		case r.Name == "" || r.Nodes < 0:
 			return fmt.Errorf("a Role needs a Name and no negative Nodes, got %q and %d", r.Name, r.Nodes)
+		case r.Nodes > harness.MaxNodes:
+			return fmt.Errorf("invalid Nodes %d of the role %s (want at most %d)", r.Nodes, r.Name, harness.MaxNodes)
 		case err != nil:
 			return fmt.Errorf("role %s: %w", r.Name, err)
 		}

@@ -48,6 +48,8 @@ func (f *file) splitRoles() error {
 	f.byRole = map[string]*file{}
 	for _, r := range f.Roles {
 		switch {
+		case r.Count < 0 || r.Count > harness.MaxNodes:
+			return fmt.Errorf("roles: %s: count: %d is out of range (want 1 to %d)", r.Name, r.Count, harness.MaxNodes)
 		case r.Dependency && r.Serves:
 			return fmt.Errorf("roles: %s: a dependency cannot serve the clients; remove one of the two keys", r.Name)
 		case !r.hasOwnKeys():

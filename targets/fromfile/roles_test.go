@@ -72,6 +72,8 @@ func TestInvalidRoles(t *testing.T) {
 	for keys, want := range map[string]string{
 		"roles: [{name: db, program: [a]}, {name: api}]":                       `missing key "program"`,
 		"program: [a]\nroles: [{name: db, program: [b]}]":                      "would apply to no node",
+		"roles: [{name: db, program: [a], count: -1}]":                         "db: count: -1 is out of range",
+		"roles: [{name: db, program: [a], count: 9223372036854775807}]":        "out of range",
 		"roles: [{name: db, program: [a], dependency: true, serves: true}]":    "db: a dependency cannot serve",
 		"roles: [{name: db, program: [a], go: .}]":                             "roles: db: go: cannot be combined",
 		"roles: [{name: db, program: [a], port: 70000}]":                       "roles: db: port: 70000 is out of range",
