@@ -3,6 +3,8 @@ package fromfile
 import (
 	"os/exec"
 	"syscall"
+
+	"github.com/rashomon-io/rashomon/internal/base/reaper"
 )
 
 // launch starts a client's command in a cluster's network, or on the machine's if that is nil. The
@@ -12,10 +14,10 @@ func launch(cmd *exec.Cmd, network *netnsNetwork) (kill func(), wait func() erro
 		return network.Start(cmd)
 	}
 	cmd.SysProcAttr = groupLeader() // Ctrl-C is for the harness
-	if err := cmd.Start(); err != nil {
+	if wait, err = reaper.StartGuarded(cmd); err != nil {
 		return nil, nil, err
 	}
-	return func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }, cmd.Wait, nil
+	return func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }, wait, nil
 }
 
 // A clientNetwork is where a client's command runs. The zero value is the machine's own network.

@@ -8,7 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
-	"syscall"
+
+	"github.com/rashomon-io/rashomon/internal/base/reaper"
 )
 
 // A guardian starts the nodes and sees to it that they die with the harness,
@@ -48,32 +49,12 @@ const (
 	nodeScript   = `exec "$0" "$@" 3>&-`
 )
 
-// A killed process may still be writing when the first rm runs.
-const reaperScript = `
-groups=
-while read -r verb group; do
-	case $verb in
-	guard) groups="$groups $group" ;;
-	forget)
-		rest=
-		for g in $groups; do [ "$g" = "$group" ] || rest="$rest $g"; done
-		groups=$rest ;;
-	dismissed) exit 0 ;;
-	esac
-done
-for g in $groups; do kill -s KILL -- "-$g"; done
-for attempt in 1 2 3 4 5; do
-	rm -rf -- "$1" && break
-	sleep 1
-done
-`
-
 // newGuardian returns a guardian that removes the directory data if the harness
 // dies. The directory need not exist yet.
 func newGuardian(data string) (*guardian, error) {
 	g := &guardian{forks: make(chan func()), forked: make(chan struct{})}
 	if _, err := os.Stat(shell); err == nil {
-		if err := g.startReaper(data); err != nil {
+		if g.reaper, g.pipe, err = reaper.Start(data); err != nil {
 			return nil, err
 		}
 	}
@@ -87,25 +68,6 @@ func (g *guardian) fork() {
 	for fork := range g.forks {
 		fork()
 	}
-}
-
-func (g *guardian) startReaper(data string) error {
-	read, write, err := os.Pipe() // close-on-exec: no node inherits an end
-	if err != nil {
-		return err
-	}
-	reaper := exec.Command(shell, "-c", reaperScript, "rashomon-reaper", data)
-	reaper.Dir = "/"
-	reaper.Stdin = read
-	reaper.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	err = reaper.Start()
-	read.Close()
-	if err != nil {
-		write.Close()
-		return fmt.Errorf("cannot start the cleanup watchdog, which kills nodes if the harness is killed: %w", err)
-	}
-	g.reaper, g.pipe = reaper, write
-	return nil
 }
 
 // start starts a command as the leader of a guarded process group. If it has a disk, that has
