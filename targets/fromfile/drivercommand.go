@@ -51,6 +51,7 @@ func (s *system) driverCommand(command []text) func(context.Context, drivers.Cal
 		if err != nil {
 			return drivers.NotStarted{Err: err}
 		}
+		s.sessionOf(call.Cluster).secrets.LearnCommand(words)
 		if isBesideFile(words[0]) && s.Drivers.container() != "" {
 			words[0] = path.Join(containedBin, words[0])
 		} else if isBesideFile(words[0]) {

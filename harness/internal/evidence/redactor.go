@@ -26,13 +26,11 @@ type Redactor struct {
 
 // AddProgram learns the secrets in a program's arguments, environment and files.
 func (r *Redactor) AddProgram(program cluster.Program) {
-	r.Secrets.Learn(strings.Join(program.Args, " "))
-	r.Secrets.Learn(strings.Join(program.Init.Args, " "))
-	for _, setting := range slices.Concat(program.Env, program.Args, program.Init.Args) {
+	r.Secrets.LearnCommand(program.Args)
+	r.Secrets.LearnCommand(program.Init.Args)
+	for _, setting := range program.Env {
 		name, value, _ := strings.Cut(setting, "=")
-		if !strings.Contains(name, " ") { // as a script would
-			r.Secrets.LearnSetting(name, value)
-		}
+		r.Secrets.LearnSetting(name, value)
 	}
 	for _, files := range []map[string][]byte{program.Files, program.Init.Files} {
 		for _, content := range files {

@@ -24,12 +24,14 @@ var secretHints = []string{"pass", "secret", "token", "apikey", "api-key", "api_
 var (
 	userinfo  = regexp.MustCompile(`(://)[^\s/?#"]+(@)`)
 	parameter = regexp.MustCompile(`(?i)([?&](?:[\w.-]*` + secretName + `|auth|pass|pwd|jwt|sig|signature)=)[^\s&"\\]+`)
-	userFlag  = regexp.MustCompile(`(\bcurl (?:.*? )?(?:-u|--user) ['"]?)[^\s'"]+`)
+	// mysqlAddress is the form of Go's MySQL driver, as in user:password@tcp(host)/db or user:password@/db.
+	mysqlAddress = regexp.MustCompile(`(\w:)/?[^\s/"][^\s"]*?(@(?:[\w-]+\(|(?:tcp|unix)?/))`)
+	userFlag     = regexp.MustCompile(`(\bcurl (?:.*? )?(?:-u|--user) ['"]?)[^\s'"]+`)
 )
 
 // patterns match a credential. The first group precedes it, and the second, if any, follows it.
 var patterns = []*regexp.Regexp{
-	userinfo, parameter, userFlag,
+	userinfo, mysqlAddress, parameter, userFlag,
 	regexp.MustCompile(`(?i)^((?:hello \d+ )?auth ).*?( => |$)`),                                                                     // a Redis step
 	regexp.MustCompile(`(\bAUTH2? )[^\s=]\S*(?: [^\s=]\S*)?`),                                                                        // AUTH within a command
 	regexp.MustCompile(`(?i)(` + secretName + `\\?"\s*:\s*)(?:\[[^\]]*\]?|[-\d.]+)`),                                                 // a JSON list or number

@@ -55,6 +55,16 @@ func (s *Set) Learn(text string) {
 	}
 }
 
+// LearnCommand is Learn for the words of a command, in which the value of a flag may contain any character.
+func (s *Set) LearnCommand(words []string) {
+	s.Learn(strings.Join(words, " "))
+	for _, word := range words {
+		if name, value, _ := strings.Cut(word, "="); !strings.Contains(name, " ") { // as a script would
+			s.LearnSetting(name, value)
+		}
+	}
+}
+
 // LearnSetting is Learn for a header, an option or an environment variable, whose whole value may be a secret.
 func (s *Set) LearnSetting(name, value string) {
 	if hasHint(name) && endsWithName.MatchString(name) {
@@ -127,7 +137,7 @@ func (s *Set) Mask(text string) string {
 	if !strings.ContainsAny(text, "?@") {
 		return text
 	}
-	return mask(text, userinfo, parameter)
+	return mask(text, userinfo, mysqlAddress, parameter)
 }
 
 // MaskError returns err, or an error that wraps it if its message needs masking.

@@ -18,6 +18,11 @@ func TestMask(t *testing.T) {
 		{"db --password=refused", "--password=refused: connection refused", "--password=*******: connection refused"},
 		{"db --token-file /etc/db/token", "open /etc/db/token", "open /etc/db/token"},
 		{"", `Get "http://me:x@host/k?key=a&access_token=x": EOF`, `Get "http://***@host/k?key=a&access_token=***": EOF`},
+		{"app:Hun@ter/2@tcp(db:3306)/shop", "got Hun@ter/2", "got *********"},
+		{"db --dsn=app:Hunter2@/shop", "got Hunter2", "got *******"},
+		{"", "open app:x@unix(/run/db)/shop", "open app:***@unix(/run/db)/shop"},
+		{"", "mysql://app:x@tcp(db)/shop", "mysql://***@tcp(db)/shop"},
+		{"", "pull redis:7@sha256:ab for app@tcp(db:3306)/shop", "pull redis:7@sha256:ab for app@tcp(db:3306)/shop"},
 		{"", "get token: connection refused?", "get token: connection refused?"},
 	} {
 		var set Set
