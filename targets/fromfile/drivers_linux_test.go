@@ -8,6 +8,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -36,13 +39,21 @@ func TestInvalidDrivers(t *testing.T) {
 func runDrivers(t *testing.T, load, check string) (_ checker.Result, dir string, err error) {
 	t.Helper()
 	const arguments = `, "{{.Address}}", "{{.Dir}}"]}`
-	trial, dir := briefTrial(t, listener+"drivers: {load: {run: [bash, '{{.Dir}}/client.sh'"+arguments+", check: {run: ["+check+arguments+"}", load)
+	_, result, dir, err := runDriversIn(t, process.World(), "{load: {run: [bash, '{{.Dir}}/client.sh'"+arguments+", check: {run: ["+check+arguments+"}", load)
+	return result, dir, err
+}
+
+// runDriversIn runs a short trial of a drivers section, beside which the script is client.sh.
+func runDriversIn(t *testing.T, world cluster.World, section, script string) (runDir string, _ checker.Result, dir string, err error) {
+	t.Helper()
+	trial, dir := briefTrial(t, listener+"drivers: "+section, script)
+	trial.World = world
 	if trial.Workload, err = workloads.ByName(trial.Target.Defaults.Workload); err != nil {
 		t.Fatal(err)
 	}
 	trial.Concurrency, trial.Seed = 0, 77
 	_, result, err := harness.Run(t.Context(), trial)
-	return result, dir, err
+	return trial.Dir, result, dir, err
 }
 
 const connects = `echo >"/dev/tcp/${1%:*}/${1#*:}"` + "\n"
@@ -71,5 +82,47 @@ func TestDriverCommandsThatTestNothing(t *testing.T) {
 	result, _, err := runDrivers(t, connects, "./no-such-check")
 	if err != nil || result.AsClaimed != checker.Undecided || !strings.Contains(result.Why(), "could not start") {
 		t.Errorf("a missing check: got %s (%s) and the error %v", result.AsClaimed, result.Why(), err)
+	}
+}
+
+func TestExitStatusMeansTheSameInEachWorld(t *testing.T) {
+	t.Parallel()
+	requireNamespaces(t)
+	for name, world := range map[string]cluster.World{"process": process.World(), "netns": netns.World()} {
+		for check, want := range map[string]checker.Conformance{
+			"sh, -c, 'exit 0'":   checker.AsClaimed,
+			"sh, -c, 'exit 1'":   checker.NotAsClaimed,
+			"sh, -c, 'kill $$'":  checker.NotAsClaimed,
+			"sh, -c, 'exit 127'": checker.Undecided,
+			"./no-such-check":    checker.Undecided,
+			"./store.yaml":       checker.Undecided,
+		} {
+			t.Run(name+"/"+check, func(t *testing.T) {
+				t.Parallel()
+				section := "{load: {run: [bash, '{{.Dir}}/client.sh', '{{.Address}}']}, check: {run: [" + check + "]}}"
+				if _, result, _, err := runDriversIn(t, world, section, connects); err != nil || result.AsClaimed != want {
+					t.Errorf("got %s (%s) and the error %v, want %s", result.AsClaimed, result.Why(), err, want)
+				}
+			})
+		}
+	}
+}
+
+func TestSecretsOfDriversAreMasked(t *testing.T) {
+	t.Parallel()
+	const section = `{load: {run: [bash, '{{.Dir}}/client.sh', --password, CANARYflag, "app:CANARYaddress@tcp(db)/shop"], history: h.edn},
+  check: {run: [sh, -c, 'echo "rashomon-assert always false [kept] $0"; exit 1', --token=CANARYcheck]}}`
+	const script = `echo "kept $2 $3"; cat >h.edn <<END
+{:process 0, :type :invoke, :f :write, :value 1}
+{:process 0, :type :info, :f :write, :value 1, :error "kept $2 $3 http://me:CANARYother@host"}
+END`
+	dir, _, _, err := runDriversIn(t, process.World(), section, script)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"driver-history", "history.jsonl", "result.json", "logs/drivers/0001-load.log"} {
+		if text := readText(t, dir, name); strings.Contains(text, "CANARY") || !strings.Contains(text, "kept") {
+			t.Errorf("%s has:\n%s", name, text)
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/world/commands"
 )
 
 var _ cluster.Executor = (*containers)(nil)
@@ -22,7 +23,7 @@ func (c *containers) Execute(ctx context.Context, name cluster.Node, command []s
 	}
 	status, err := c.engine.exec(ctx, n.container(), command, stdout, stderr)
 	if err == nil && status != 0 {
-		err = fmt.Errorf("exit status %d", status)
+		err = commands.Exit(status)
 	}
 	return err
 }

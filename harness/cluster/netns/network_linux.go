@@ -2,16 +2,17 @@ package netns
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"sync"
 	"syscall"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
+	"github.com/rashomon-io/rashomon/internal/world/commands"
 )
 
 // A Network is a place in a cluster's network from which clients connect. Programs that run there
@@ -61,6 +62,9 @@ func (n *Network) Start(cmd *exec.Cmd) (kill func(), wait func() error, err erro
 	if err := errors.Join(s.input(cmd.Stdin), s.output(cmd.Stdout), s.output(cmd.Stderr)); err != nil {
 		return nil, nil, err
 	}
+	if reflect.ValueOf(cmd.Stdout).Comparable() && cmd.Stdout == cmd.Stderr { // Two pipes would mix their lines.
+		s.files[2] = s.files[1]
+	}
 	process, err := n.host.Start(command, s.files...)
 	if err != nil {
 		return nil, nil, err
@@ -72,9 +76,9 @@ func (n *Network) Start(cmd *exec.Cmd) (kill func(), wait func() error, err erro
 		case err != nil:
 			return err
 		case status.Signaled():
-			return fmt.Errorf("signal: %v", status.Signal())
+			return commands.Signal(status.Signal())
 		case status.ExitStatus() != 0:
-			return fmt.Errorf("exit status %d", status.ExitStatus())
+			return commands.Exit(status.ExitStatus())
 		}
 		return nil
 	}, nil

@@ -304,6 +304,9 @@ func TestProgramAsClient(t *testing.T) {
 	if stdout.String() != "a\nb\n" || stderr.String() != "hello" || exit.Error() != "exit status 4" || killed.Error() != "signal: killed" {
 		t.Errorf("got the output %q and %q, and the ends %v and %v", &stdout, &stderr, exit, killed)
 	}
+	if status := killed.(interface{ ExitCode() int }).ExitCode(); status != 137 {
+		t.Errorf("a killed program has the status %d, want that of a shell", status)
+	}
 }
 
 func TestMainSuspectsSharedGlobals(t *testing.T) {

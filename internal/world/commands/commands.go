@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
@@ -50,3 +51,11 @@ func (e Exit) Error() string { return fmt.Sprintf("exit status %d", int(e)) }
 
 // ExitCode returns the status.
 func (e Exit) ExitCode() int { return int(e) }
+
+// A Signal is what has ended a command. As an error, it reads like that of package os/exec.
+type Signal syscall.Signal
+
+func (s Signal) Error() string { return "signal: " + syscall.Signal(s).String() }
+
+// ExitCode returns the status that a shell would report.
+func (s Signal) ExitCode() int { return 128 + int(s) }

@@ -26,7 +26,7 @@ func runDriver(args []string) error {
 		return errors.New("no command")
 	}
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = os.Stdout, os.Stderr, &syscall.SysProcAttr{Setpgid: true}
+	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = os.Stdout, os.Stdout, &syscall.SysProcAttr{Setpgid: true} // Two pipes would mix their lines.
 	if err := cmd.Start(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {

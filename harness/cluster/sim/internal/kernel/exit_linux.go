@@ -3,6 +3,8 @@ package kernel
 import (
 	"fmt"
 	"syscall"
+
+	"github.com/rashomon-io/rashomon/internal/world/commands"
 )
 
 // An Exit is how a program ended. As an error, it reads like that of package os/exec.
@@ -22,10 +24,10 @@ func (e Exit) Error() string {
 	return fmt.Sprint("exit status ", e.Code)
 }
 
-// ExitCode returns the exit status, or -1 after a signal.
+// ExitCode returns the status that a shell would report.
 func (e Exit) ExitCode() int {
 	if e.Signal != 0 {
-		return -1
+		return commands.Signal(e.Signal).ExitCode()
 	}
 	return e.Code
 }
