@@ -39,9 +39,14 @@ func compareEntries(a, b kv.Entry) int {
 // learn matches every entry and event with its update, and lists the known changes.
 func (s *store) learn(ctx context.Context) error {
 	for _, o := range s.ops {
-		for _, result := range o.results {
+		for i, result := range o.results {
 			for _, entry := range result.Entries {
 				o.refuted = !s.observe(entry, whole(o.Operation), anomaly.PhantomRead) || o.refuted
+			}
+			step := o.branch(o.succeeded)[i]
+			if name, text := s.misfit(step, result); name != "" && kvop.IsRead(step) && !o.refuted {
+				o.refuted = true
+				s.report(name, s.named(o.Operation)+" "+text, whole(o.Operation))
 			}
 		}
 	}

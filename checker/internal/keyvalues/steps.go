@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
@@ -120,11 +121,32 @@ func covers(q kv.Query, r kv.Result, key string) bool {
 	return kvop.Matches(q, key) && !q.CountOnly && (q.Limit == 0 || n < q.Limit || key <= r.Entries[n-1].Key)
 }
 
-func (s *store) checkRead(q kv.Query, r kv.Result, at state) *mismatch {
+// misfit says why no state, however stale, gives a read that result. The name is empty if one may.
+func (s *store) misfit(step kv.Step, r kv.Result) (name anomaly.Name, text string) {
 	for i, e := range r.Entries {
-		if !kvop.Matches(q, e.Key) || i > 0 && e.Key == r.Entries[i-1].Key || i >= q.Limit && q.Limit > 0 {
-			return &mismatch{text: fmt.Sprintf("returned %s twice, or without being asked for it", kvop.EntryText(e))}
+		switch {
+		case !kvop.Matches(step.Query, e.Key):
+			return anomaly.PhantomRead, fmt.Sprintf("returned %s without being asked for that key", kvop.EntryText(e))
+		case i > 0 && e.Key == r.Entries[i-1].Key:
+			return anomaly.WrongResult, fmt.Sprintf("returned %s twice", e.Key)
+		case step.Limit > 0 && i >= step.Limit:
+			return anomaly.WrongResult, fmt.Sprintf("returned %s beyond its limit", kvop.EntryText(e))
 		}
+	}
+	most := len(r.Entries)
+	if step.CountOnly || step.Limit > 0 && most == step.Limit {
+		most = len(s.matching(step.Query))
+	}
+	// Without a snapshot, the count and the entries of a range may come from different states.
+	oneState := !step.Prefix || !s.claim.Allows(anomaly.InconsistentSnapshot)
+	if oneState && r.Count != kv.Uncounted && (r.Count < len(r.Entries) || r.Count > most) {
+		return anomaly.WrongResult, fmt.Sprintf("counted %d keys, but must have found at least %d and at most %d", r.Count, len(r.Entries), most)
+	}
+	return "", ""
+}
+
+func (s *store) checkRead(q kv.Query, r kv.Result, at state) *mismatch {
+	for _, e := range r.Entries {
 		if held := at(e.Key); !held.present || held.value != e.Value {
 			return keyMismatch(need{key: e.Key, put: true, value: &e.Value}, "returned %s", kvop.EntryText(e))
 		}

@@ -30,7 +30,7 @@ type op struct {
 	revealer           *history.Operation
 	revision           int64 // reported or revealed; 0 if unknown
 	reported           bool  // the op's own output has the revision
-	refuted            bool  // it returned an entry that no update explains, which has been reported
+	refuted            bool  // it returned what no state explains, which has been reported
 }
 
 func (o *op) branch(succeeded bool) []kv.Step {

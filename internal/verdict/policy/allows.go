@@ -154,7 +154,7 @@ func (p Policy) allowsAs(name anomaly.Name, v anomaly.Violation) bool {
 	switch {
 	case needsRealTime && p.IgnoresRealTime():
 		return true
-	case name == anomaly.LostCommit:
+	case name == anomaly.LostCommit, name == anomaly.Resurrected && has(history.Transact): // the lost commit of a delete
 		return p.AllowsLoss(has(history.Transact) || ofBank && len(v.Elements) == 0)
 	case name == anomaly.WrongCount && ofBank:
 		return !p.Linearizable() && !slices.ContainsFunc(levels, KeepsTotals)
