@@ -118,7 +118,7 @@ func TestAnOlderWriteOfTheSameValueIsNoLateArrival(t *testing.T) {
 	claim := history.Claim{Expect: []string{"lost commit", "stale read"}, Guarantees: []string{"converges within 5s"}}
 	checkCases(t, claim, map[string]verdictCase{
 		"lost": {VersionedRegister, written + "p2 n2 read x -> 100 2 [23,24] ok", nil, AsClaimed, ""},
-		"late": {VersionedRegister, written + "p2 n2 read x -> 200 2 [23,24] ok", nil, NotAsClaimed, "n1 still lacked"},
+		"late": {VersionedRegister, written + "p2 n2 read x -> 200 2 [23,24] ok", nil, NotAsClaimed, "n1 lacks 1 of 2"},
 	})
 }
 

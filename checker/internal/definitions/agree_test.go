@@ -161,6 +161,8 @@ func compareSessions(s sample, claimed []string, result checker.Result) string {
 	if fails := !together || s.hasPhantom(writes); fails != (result.AsClaimed == checker.NotAsClaimed) {
 		return fmt.Sprint("want failure: ", fails)
 	}
+	// Linearizability may reorder two operations of a session if one begins at the instant at which the other ends.
+	touching := s.somePair(func(a, b operation) bool { return a.Process == b.Process && a.Complete == b.Invoke })
 	for _, g := range result.Guarantees {
 		want := guarantees.Holds
 		alone, _ := s.sessions([]string{g.Guarantee}, realTime)
@@ -179,7 +181,7 @@ func compareSessions(s sample, claimed []string, result checker.Result) string {
 			want = guarantees.Broken
 		case !ordered, needsOrder && !monotonic:
 			want = guarantees.Unknown
-		case needsOrder && s.final != history.Never && !s.linearizable() && g.Verdict == guarantees.Unknown:
+		case needsOrder && s.final != history.Never && (touching || !s.linearizable()) && g.Verdict == guarantees.Unknown:
 			want = guarantees.Unknown // if the final reads found an overwritten value
 		}
 		if g.Verdict != want {
@@ -190,7 +192,7 @@ func compareSessions(s sample, claimed []string, result checker.Result) string {
 }
 
 func TestConvergenceAgreesWithDefinition(t *testing.T) {
-	forSeeds(t, func(seed uint64) string {
+	compare := func(seed uint64) string {
 		random := anyDefects(seed, diverges)
 		s := drawRegisters(random, 7, seed%8 == 4)
 		model, agree, registers := s.model(), s.registersAgree, false
@@ -206,7 +208,10 @@ func TestConvergenceAgreesWithDefinition(t *testing.T) {
 		claim := history.Claim{Guarantees: []string{history.Converges, "converges within 2ns"}}
 		result := checker.Check(t.Context(), s.run(claim), model, checker.Options{})
 		compared := s.somePair(func(a, b operation) bool {
-			updated := s.some(func(o operation) bool { return o.Key == a.Key && history.Kinds(nil).Of(o.Kind).Changed(&o) })
+			updated := s.some(func(o operation) bool {
+				newVersion := s.versioned && acknowledged(o) && s.isUpdate(o)
+				return o.Key == a.Key && (newVersion || history.Kinds(nil).Of(o.Kind).Changed(&o))
+			})
 			return a.Invoke >= s.final && b.Invoke >= s.final && a.Key == b.Key && (updated || s.initial != absent)
 		})
 		// The definition lets an unknown update excuse any difference, but the checker may see that it cannot.
@@ -223,7 +228,14 @@ func TestConvergenceAgreesWithDefinition(t *testing.T) {
 			}
 		}
 		return ""
-	})
+	}
+	// These are rare: a swap that ends before the write it replaces, one value in two versions, and a swap of only the version.
+	for _, seed := range []uint64{31315, 31460, 40492} {
+		if disagreement := compare(seed); disagreement != "" {
+			t.Errorf("seed %d: %s", seed, disagreement)
+		}
+	}
+	forSeeds(t, compare)
 }
 
 // mayBeLate reports whether a read differs from a later one on its key, although an update was due for it.
@@ -250,10 +262,12 @@ func (s sample) endsOverwritten(bound time.Duration) bool {
 			return false
 		}
 		seen, _ := s.sees(read)
-		return !s.some(func(o operation) bool {
+		sources := s.where(func(o operation) bool {
 			value, writes := s.writes(o)
 			return writes && o.Key == read.Key && value == seen && (o.Outcome == history.Info || o.Complete >= update.Invoke)
 		})
+		swapped := update.Kind == history.CompareAndSet && update.Input.At(0) == seen
+		return len(sources.operations) == 0 || swapped && len(sources.operations) == 1 && sources.operations[0].Invoke <= update.Complete
 	})
 }
 

@@ -309,7 +309,10 @@ func (s sample) converges(bound time.Duration, agree func(a, b operation, late [
 func (s sample) registersAgree(a, b operation, late []operation) bool {
 	x, _ := s.sees(a)
 	y, _ := s.sees(b)
-	return x == y || slices.ContainsFunc(late, func(o operation) bool {
+	versionA, _ := s.version(a)
+	versionB, _ := s.version(b)
+	sameVersion := x == absent || versionA == versionB || min(versionA, versionB) == 0 // which means unknown
+	return x == y && sameVersion || slices.ContainsFunc(late, func(o operation) bool {
 		value, writes := s.writes(o)
 		return writes && (value == x || value == y)
 	})

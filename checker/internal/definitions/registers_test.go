@@ -282,8 +282,10 @@ func registerFindings(whole sample) (f findings) {
 		f.needs(!lost && !plain.rollsBack(), anomaly.StaleRead, anomaly.DirtyRead)
 		f.needs(!lost && s.some(s.isRefusal) && rest.excusing(s.isRead).linearizable() && !rest.linearizable(), append(ofUpdates, anomaly.StaleRead, anomaly.DirtyRead)...)
 		f.permits(rest.readsAtOdds() || s.missedSurvivor(), anomaly.StaleRead)
-		f.needs(s.dirtyRead(true), anomaly.DirtyRead, anomaly.DoubleSwap)
-		f.needs(s.dirtyRead(true) && !s.some(s.hasRival), anomaly.DirtyRead)
+		excused := s.someCommit(func(c choice, w int) bool { return c.lostBySwap(w, true) }) // Such a swap counts as a write.
+		f.needs(s.dirtyRead(true), anomaly.DirtyRead, anomaly.DoubleSwap, anomaly.LostCommit)
+		f.needs(s.dirtyRead(true) && !excused, anomaly.DirtyRead, anomaly.DoubleSwap)
+		f.needs(s.dirtyRead(true) && !excused && !s.some(s.hasRival), anomaly.DirtyRead)
 		f.permits(s.dirtyRead(false), anomaly.DirtyRead)
 		return true
 	})

@@ -60,11 +60,52 @@ func (r *Report) Waited() time.Duration {
 	return 0
 }
 
-// disputed returns the objects on which the replicas still disagreed when the wait ended. That includes updates with
-// unknown outcome: once a replica shows one, the others have to agree on it too.
-func (r *Report) disputed() []account.Comparison {
-	return xslices.Filter(r.amiss, func(c account.Comparison) bool { return c.Different != nil && r.Waited() > 0 })
+// noteDispute records an object on which the replicas still disagreed after a wait. That includes updates with unknown
+// outcome: once a replica shows one, the others have to agree on it too. A history from elsewhere waits by repeating its reads.
+func (r *Report) noteDispute(c account.Comparison) {
+	switch {
+	case c.Different == nil:
+	case r.Waited() > 0:
+		r.disputed = append(r.disputed, c)
+	case !r.run.IsTrial():
+		if a, b := repeatedDifference(c.Best.Object, r.round.From); a != nil {
+			r.disputed = append(r.disputed, account.Comparison{Best: a, Different: b})
+		}
+	}
 }
+
+// repeatedDifference returns the last reads of two replicas that differ, if each had returned the same before either of
+// these began. Only the reads from a time on count, and only those that follow all updates.
+func repeatedDifference(object *account.Object, from time.Duration) (a, b *account.Read) {
+	for _, u := range object.Updates {
+		from = max(from, u.Invoke)
+		if u.Complete != history.Never {
+			from = max(from, u.Complete)
+		}
+	}
+	var last []*account.Read
+	since := map[*account.Read]time.Duration{} // when its replica first returned the same
+	for _, read := range slices.Backward(object.Reads) {
+		switch later := xslices.Find(last, func(l *account.Read) bool { return Replica(l.Op) == Replica(read.Op) }); {
+		case read.Partial || read.Op.Invoke < from:
+		case later == nil:
+			last, since[read] = append(last, read), history.Never
+		case !later.Differs(read):
+			since[later] = min(since[later], read.Op.Complete)
+		}
+	}
+	for i, a := range last {
+		for _, b := range last[:i] {
+			if max(since[a], since[b]) <= a.Op.Invoke && a.Differs(b) {
+				return a, b
+			}
+		}
+	}
+	return nil, nil
+}
+
+// Disputed reports whether some difference between the replicas outlasted a wait.
+func (r *Report) Disputed() bool { return len(r.disputed) > 0 }
 
 // Difference says how the replicas differ, or returns "" if they agree.
 func (r *Report) Difference() string {
@@ -74,7 +115,7 @@ func (r *Report) Difference() string {
 		})
 		return plural.And(plural.Abridge(clauses, maxNamed)) + " of " + plural.Count(r.ReadBack, "acknowledged update")
 	}
-	if keys := xslices.Map(r.disputed(), func(c account.Comparison) string { return r.objectName(c.Best) }); len(keys) > 0 {
+	if keys := xslices.Map(r.disputed, func(c account.Comparison) string { return r.objectName(c.Best) }); len(keys) > 0 {
 		return "the replicas disagree about " + plural.And(plural.Abridge(keys, maxNamed))
 	}
 	return ""
@@ -102,11 +143,10 @@ func (r *Report) Divergence() *anomaly.Violation {
 
 // Disagreement is like Divergence, but includes every difference that outlasted the wait.
 func (r *Report) Disagreement() *anomaly.Violation {
-	disputed := r.disputed()
-	if v := r.Divergence(); v != nil || len(disputed) == 0 {
+	if v := r.Divergence(); v != nil || !r.Disputed() {
 		return v
 	}
-	a, b := disputed[0].Best, disputed[0].Different
+	a, b := r.disputed[0].Best, r.disputed[0].Different
 	var gap account.Gap
 	if a.Object.Shape != account.Sum {
 		if u := xslices.Find(a.Object.Updates, func(u *account.Update) bool { return a.Shows(u) != b.Shows(u) }); u != nil {

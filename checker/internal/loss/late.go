@@ -100,7 +100,7 @@ func (c *lateCheck) add(read *account.Read, period *calm.Period) *anomaly.Violat
 	}
 	v := c.arrivesLater(read)
 	for _, other := range c.replicas {
-		if last := other.reads[len(other.reads)-1]; v == nil && c.binds(last) && !slices.Equal(read.Values, last.Values) {
+		if last := other.reads[len(other.reads)-1]; v == nil && c.binds(last) && read.Differs(last) {
 			v = cmp.Or(c.disagreement(last, read), c.overtaken(last, read, own))
 		}
 	}

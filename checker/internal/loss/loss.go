@@ -106,14 +106,15 @@ type Report struct {
 	// Obscured says why the reads may lack more than the report shows, if they may.
 	Obscured string
 
-	run     *history.Run
-	claim   policy.Policy
-	rules   account.Rules
-	round   Round
-	amiss   []account.Comparison // of the objects whose reads lack something or differ
-	queues  []*account.Object
-	newest  map[string]time.Duration // the last invocation of a write that each replica returned
-	periods calm.Periods             // see Periods
+	run      *history.Run
+	claim    policy.Policy
+	rules    account.Rules
+	round    Round
+	amiss    []account.Comparison // of the objects whose reads lack something or differ
+	disputed []account.Comparison // see noteDispute
+	queues   []*account.Object
+	newest   map[string]time.Duration // the last invocation of a write that each replica returned
+	periods  calm.Periods             // see Periods
 }
 
 // Compare compares the reads of a round. The report is incomplete if ctx has ended. Visit, if not nil, is called for
@@ -159,6 +160,7 @@ func Compare(ctx context.Context, run *history.Run, rules account.Rules, round R
 		}
 		if c.Lost.Count > 0 || c.Different != nil {
 			r.amiss = append(r.amiss, c)
+			r.noteDispute(c)
 		}
 	}
 	return r

@@ -44,7 +44,17 @@ func (r *Report) violation(name anomaly.Name, headline string, gap account.Gap, 
 		source, _ := reads[0].Source()
 		updates = xslices.DistinctPointers(append(updates, source)...)
 	}
-	return Witness(r.run, name, headline, updates, reads)
+	v := Witness(r.run, name, headline, updates, reads)
+	// A lone read of a counter contradicts only all increments together.
+	if all := reads[0].Object.Updates; len(v.Witness) == 1 && len(all) < model.MaxWitness {
+		for _, u := range all {
+			if u.Op.Kind == history.Increment && u.Invoke <= reads[0].Op.Complete {
+				v.Witness = append(v.Witness, *u.Op)
+			}
+		}
+		slices.SortStableFunc(v.Witness, func(a, b history.Operation) int { return history.ByInvocation(&a, &b) })
+	}
+	return v
 }
 
 // Witness returns a violation whose sentence is the headline, followed by the updates and reads of one object in the

@@ -134,7 +134,10 @@ func (r *review) shows(name anomaly.Name) bool {
 
 // settled reports whether a violation was found that breaks the claim.
 func (r *review) settled() bool {
-	return slices.ContainsFunc(r.found, func(c confirmed) bool { return !r.admits(c.name) })
+	return slices.ContainsFunc(r.found, func(c confirmed) bool {
+		mayBeRenamed := c.name == anomaly.LostCommit && r.admits(anomaly.Resurrected) // by nameResurrections
+		return !r.admits(c.name) && !mayBeRenamed
+	})
 }
 
 // decisive reports whether the verdict still depends on how other violations are named.

@@ -84,11 +84,52 @@ func (f *facts) onlyLoses(ctx context.Context) (lost []*history.Operation, expla
 			}
 			missed[w] = true
 		}
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || f.comesBack(register.Value(v)) {
 			return nil, false
 		}
 	}
 	return xslices.Map(slices.Sorted(maps.Keys(missed)), f.operation), true
+}
+
+// comesBack reports whether a value with several writes was seen when all of those so far must have been lost.
+// It counts them, because it is open which one an observer saw.
+func (f *facts) comesBack(v register.Value) bool {
+	writers := f.index.Writers(v)
+	if v == register.Nothing || len(writers) < 2 {
+		return false
+	}
+	// A bound says how many of the writes had at least been made, and lost, when a step returned.
+	type bound struct {
+		step       *register.Step
+		made, lost int
+	}
+	var open []bound
+	var acknowledged, made, lost int
+	for i := range int32(len(f.steps)) {
+		s := &f.steps[i]
+		returned := func(b bound) bool { return b.step.Ret < s.Call }
+		for _, b := range xslices.Filter(open, returned) {
+			if b.step.To == v {
+				acknowledged++
+			}
+			made, lost = max(made, b.made, acknowledged), max(lost, b.lost)
+		}
+		open = slices.DeleteFunc(open, returned)
+		b := bound{step: s}
+		switch {
+		case s.Ret == register.Never:
+			continue
+		case !f.observed(i) || f.phantom[i]:
+		case s.From == v && lost >= len(f.sourcesOf(i)):
+			return true
+		case s.From == v:
+			b.made = lost + 1
+		case !slices.ContainsFunc(writers, func(w int32) bool { return !f.older(i, w) }):
+			b.lost = made
+		}
+		open = append(open, b)
+	}
+	return false
 }
 
 // firstAfter returns the first of some steps that was called after step i returned, or -1.

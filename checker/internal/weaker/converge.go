@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
@@ -20,7 +21,15 @@ const healthyAfter = 2 * time.Minute
 // that are that much older, once the run has been calm for as long.
 func (j *judge) Converges(ctx context.Context, g guarantee.Guarantee) Finding {
 	if j.Converged != nil && g.Time == 0 {
-		return j.withObservers(*j.Converged)
+		f := j.withObservers(*j.Converged)
+		if round, ok := loss.FinalRound(j.Run); ok && f.Clean() { // The model lets each read choose among the unknown updates.
+			if report := loss.Compare(ctx, j.Run, account.Rules{}, round, nil); report.Disputed() {
+				f.refute(j.renamed(g, report.Disagreement()))
+			} else if ctx.Err() != nil {
+				f.doubt(outOfTime)
+			}
+		}
+		return f
 	}
 	if j.Model == "queue" {
 		return Finding{Inapplicable: "a queue's replicas cannot be compared"}

@@ -14,7 +14,7 @@ type Comparison struct {
 	Best *Read
 	// Behind has the reads that lack more.
 	Behind []Behind
-	// Different is a read with other values than Best, or nil. Updates that are not owed may be the reason.
+	// Different is a read that differs from Best, or nil. Updates that are not owed may be the reason.
 	Different *Read
 }
 
@@ -38,9 +38,15 @@ func Compare(reads []*Read, deadline time.Duration) (c Comparison) {
 	default:
 		c = compareGaps(reads, deadline)
 	}
-	best := c.Best.Contents()
-	c.Different = xslices.Find(reads, func(r *Read) bool { return !slices.Equal(r.Contents(), best) })
+	c.Different = xslices.Find(reads, c.Best.Differs)
 	return c
+}
+
+// Differs reports whether another read of the object returned other values or another version.
+func (r *Read) Differs(other *Read) bool {
+	versioned := len(r.Values) > 0 && r.version > 0 && other.version > 0
+	same := slices.Equal(r.Values, other.Values) || slices.Equal(r.Contents(), other.Contents()) // The first is faster.
+	return !same || versioned && r.version != other.version
 }
 
 // Contents returns the values in a form that is equal for reads that agree.
