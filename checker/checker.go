@@ -85,12 +85,12 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	if !model.packed || len(claim.Guarantees()) > 0 || claim.Available() == history.OnEveryNode || run.Manifest.Drivers != "" {
 		run = unpacked(run)
 	}
+	whole := run
+	run, driverRuns := driverrun.Separate(whole)
+	load := run // whose requests the figures and the guarantees are about
 	if run.Manifest.Drivers == history.DrivenAlone {
-		result := checkDriven(bounded, run, claim, options)
-		result.Took = time.Since(began)
-		return result
+		model, load = ofDrivers, whole
 	}
-	run, driverRuns := driverrun.Separate(run)
 
 	mistake := trial.CheckClient(run)
 	if mistake.Certain {
@@ -99,7 +99,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	found := draft{Result: Result{Version: resultVersion, Verdict: Valid, Model: model.name, Torn: run.History.Torn}}
 	var measured statistics.Statistics
 	var measuring sync.WaitGroup
-	measuring.Go(func() { measured = statistics.Measure(run) })
+	measuring.Go(func() { measured = statistics.Measure(load) })
 	if run.History.Packed == nil { // a user's judge may need the run for itself
 		measuring.Wait()
 	}
@@ -111,7 +111,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	data := model.checkData(comparing, run, claim, &found)
 	result := found.countLosses(run)
 	corrupt, unparsed := corruptReads(run)
-	findings := model.checkGuarantees(bounded, run, claim, options, &result, len(corrupt) > 0 && !claim.Allows(anomaly.CorruptRead))
+	findings := model.checkGuarantees(bounded, load, claim, options, &result, len(corrupt) > 0 && !claim.Allows(anomaly.CorruptRead))
 	result.addGuarantees(claim, findings)
 	result.leave(model.overlooked(claim)...)
 	model.markRealTime(run, claim, &result)
@@ -122,7 +122,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	result.leave(unparsed...)
 	var gaps trial.Gaps
 	if run.IsTrial() {
-		gaps = result.judgeTrial(run)
+		gaps = result.judgeTrial(run, trial.Check(whole))
 	} else if run.History.Torn != "" {
 		result.leave("The history is truncated, and the missing part may contain a violation.")
 	}
@@ -146,7 +146,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 		}
 	}
 	promises := result.promised(run, claim, findings, data, gaps, driven)
-	result.judgeEffort(run, promises.Conformance() == NotAsClaimed)
+	result.judgeEffort(load, promises.Conformance() == NotAsClaimed)
 	result.conclude(run, claim, promises)
 	if mistake.Text != "" {
 		result.Promises = slices.Insert(result.Promises, 0, tolerated(claims.TrueAnswers, mistake.Text))
@@ -159,6 +159,15 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 // judgeEffort says whether the run tested enough, and adds the evidence that faults reached the system. A run whose
 // faults could not is no pass, even if it shows anomalies that the claim allows. A broken claim stays broken.
 func (r *Result) judgeEffort(run *history.Run, broken bool) {
+	if clients, runs := driverrun.Separate(run); run.Manifest.Drivers == history.DrivenAlone {
+		vacuous, caveats := trial.EffortOfDrivers(run, runs)
+		r.Caveats = append(r.Caveats, caveats...)
+		if !broken {
+			r.Vacuous = vacuous
+		}
+		r.addCoverage(clients, broken)
+		return
+	}
 	if r.Verdict != Invalid || run.IsTrial() && !run.Manifest.Replayed && !broken { // a proven violation is one, however little else was tested
 		r.Vacuous = trial.Vacuous(run, r.Statistics)
 	}
@@ -318,23 +327,22 @@ func (r *Result) judgeLogs(run *history.Run) {
 }
 
 // judgeTrial adds what a trial shows besides one order of its operations.
-func (r *Result) judgeTrial(run *history.Run) trial.Gaps {
+func (r *Result) judgeTrial(run *history.Run, found trial.Findings) trial.Gaps {
 	if run.Steps != nil {
 		r.judgeLogs(run)
 	}
-	if found := trial.Violations(run); len(found) > 0 {
+	if len(found.Violations) > 0 {
 		r.Verdict = Invalid
-		r.Violations = append(r.Violations, found...)
+		r.Violations = append(r.Violations, found.Violations...)
 	}
-	if trial.Unrecovered(run) {
+	if found.Unrecovered {
 		r.Statistics.Recovery = -1
 	}
-	gaps, uncovered := trial.GapsOf(run)
-	r.Uncovered = uncovered
-	r.leave(gaps.All()...)
+	r.Uncovered = found.Uncovered
+	r.leave(found.Gaps.All()...)
 	r.Warnings = append(r.Warnings, trial.Warnings(run, r.Statistics)...)
 	r.checkProbes(run)
-	return gaps
+	return found.Gaps
 }
 
 // take enters what was found about the keys.

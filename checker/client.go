@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
@@ -14,7 +15,7 @@ import (
 // does not depend on those can fail it, such as a crash.
 func checkWithoutAnswers(run *history.Run, claim policy.Policy, model Model, reason string) Result {
 	result := Result{Version: resultVersion, Verdict: Unknown, Model: model.name, Statistics: statistics.Measure(run)}
-	result.judgeTrial(run)
+	result.judgeTrial(run, trial.Check(run))
 	result.markKnown(run, claim, nil)
 	result.Reason, result.Gaps, result.Uncovered = reason, []string{reason}, 0
 	result.Violations = slices.DeleteFunc(foremost(result.Violations), func(v anomaly.Violation) bool { return promiseOf(run, claim, v) != claims.Healthy })

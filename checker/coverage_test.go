@@ -126,7 +126,7 @@ func TestRefusedClock(t *testing.T) {
 // A power loss that destroys acknowledged updates has reached a system that keeps them in memory.
 func TestPowerLossInMemory(t *testing.T) {
 	for lastRead, want := range map[string]counts.Reach{"-> 12": counts.Unreachable, "": counts.Reached} {
-		run := script.Parse(t, served()+"p1 n2 read x "+lastRead+" [310,311] ok\n recovery at 201\n final at 300\n done at 400\n")
+		run := script.Parse(t, served()+"p1 n2 write y 1 [210,211] ok\n p1 n2 read y -> 1 [305,306] ok\n p1 n2 read x "+lastRead+" [310,311] ok\n recovery at 201\n final at 300\n done at 400\n")
 		run.Manifest.Version, run.Manifest.Nemesis, run.Manifest.Claim.Expect = history.Version, "powerloss", []string{"stale read", "lost commit"}
 		run.Events = slices.Insert(run.Events, 0, history.Event{Time: 99 * time.Second, Type: history.Inject, Fault: 1, Family: "powerloss", Nodes: []string{"n1"}})
 		run.Events = append(run.Events, history.Event{Time: 400 * time.Second, Type: history.Coverage, Activity: &history.Activity{Counts: map[history.Counter]int64{history.DiskWrites: 0}}})

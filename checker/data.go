@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
@@ -35,7 +36,7 @@ type dataCheck struct {
 func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Policy, r *draft) dataCheck {
 	m = m.builtIn()
 	transactional := m.name == Transactions.name || m.balances != nil && len(claim.Levels()) > 0
-	data := dataCheck{allowsLoss: claim.AllowsLoss(transactional), holdsNone: r.Lock != nil || r.IDs != nil}
+	data := dataCheck{allowsLoss: claim.AllowsLoss(transactional), holdsNone: r.Lock != nil || r.IDs != nil || m.name == driverrun.Workload}
 	rules, covered := loss.RulesOf(m.name, m.balances)
 	covered = covered && m.kinds != nil
 	round, final := loss.FinalRound(run)

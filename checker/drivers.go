@@ -9,10 +9,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
-	"github.com/rashomon-io/rashomon/checker/internal/trial"
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/load"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -21,34 +18,19 @@ import (
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
-// checkDriven returns the result of a trial that has only drivers. It says nothing about what those do not check.
-func checkDriven(ctx context.Context, run *history.Run, claim policy.Policy, options Options) Result {
-	rest, runs := driverrun.Separate(run)
-	result := Result{Version: resultVersion, Verdict: Valid, Model: driverrun.Workload, Statistics: statistics.Measure(run), Torn: run.History.Torn}
-	driven := result.checkDrivers(ctx, run, runs, options)
-	driven.doubt(strings.Join(result.judgeTrial(rest).All(), " "))
-	driven.doubt(strings.Join(result.Gaps, " "))
-	result.markKnown(run, claim, nil)
-	result.Violations = foremost(result.Violations)
-	promises := Promises{driven, counted(claims.Healthy, len(run.Nodes()), "node", "")}
-	promises.blame(run, claim, result.Violations)
-
-	broken := promises.Conformance() == NotAsClaimed
-	if !broken {
-		result.Vacuous = trial.NoFault(run)
-	}
-	if !slices.ContainsFunc(runs, func(r driverrun.Run) bool { return r.Records }) {
-		result.Caveats = counts.Caveats{{Text: "only the drivers' own checks were applied, not linearizability"}}
-	}
-	result.addCoverage(rest, broken)
-	result.conclude(run, claim, promises)
-	return result
+// ofDrivers is the model of a trial without clients. It knows nothing of what a run does to the data.
+var ofDrivers = Model{
+	name: driverrun.Workload, kinds: []history.Kind{history.DriverRun}, json: true,
+	judge: func(context.Context, *history.Run, Options, *draft) {},
 }
 
 // checkDrivers adds the violations that the runs of drivers show, and returns the promise as it stands without those.
 func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driverrun.Run, options Options) Promise {
 	promise, checks := pending(claims.Driven), 0
 	for _, d := range runs {
+		if d.Recorded { // Its history may be incomplete, so it cannot pass.
+			r.checkRecorded(ctx, run, d, options)
+		}
 		switch {
 		case d.Failed():
 			r.addViolations(failedCheck(runs, d))
@@ -62,7 +44,6 @@ func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driv
 			promise.doubt(fmt.Sprintf("The driver %q has no result: %s.", d.Key, sentence.OneLine(d.Problem())))
 		}
 	}
-	promise.doubt(r.checkLoadRecovers(runs))
 	if !slices.ContainsFunc(runs, func(d driverrun.Run) bool { return d.Succeeded() || d.Failed() }) {
 		promise.doubt("No driver finished.")
 	}
@@ -87,26 +68,6 @@ func failedCheck(runs []driverrun.Run, d driverrun.Run) anomaly.Violation {
 		v.Witness = []history.Operation{runs[0].Operation, d.Operation}
 	}
 	return v
-}
-
-// checkLoadRecovers adds a violation if the load never succeeded after the faults. If the load is not known to be
-// repeatable, it returns that as a doubt instead.
-func (r *Result) checkLoadRecovers(runs []driverrun.Run) (doubt string) {
-	attempts := xslices.Filter(runs, func(d driverrun.Run) bool { return d.Purpose == driverrun.Recovery })
-	if len(attempts) == 0 || slices.ContainsFunc(attempts, driverrun.Run.Succeeded) {
-		return ""
-	}
-	last := attempts[len(attempts)-1]
-	text := fmt.Sprintf("The load failed all %s in the %s after the faults, the last with %s.",
-		sentence.Several(len(attempts), "time"), sentence.Seconds(last.Invoke-attempts[0].Invoke), sentence.OneLine(last.Problem()))
-	if !slices.ContainsFunc(runs, driverrun.Run.Succeeded) || strings.Contains(last.Error, "was stopped") {
-		return text
-	}
-	r.addViolations(anomaly.Violation{
-		Anomaly: anomaly.NoRecovery, Time: last.Invoke,
-		Sentence: text + " If the system needs longer, raise --recovery-timeout. A load must also work on what a failed run has left behind.",
-	})
-	return ""
 }
 
 // checkRecorded checks the history that a driver has written, against the trial's claim. It returns why that has no result.

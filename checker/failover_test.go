@@ -27,7 +27,7 @@ func TestFailoverIsTrackedByFamily(t *testing.T) {
 		"failed over":   {paced: true, during: []history.Event{failover}, want: AsClaimed},
 		"declared":      {paced: true, declared: true, want: AsClaimed},
 	} {
-		run := script.Parse(t, served()+"p1 n2 read x -> 12 [310,311] ok\n recovery at 100\n final at 300\n done at 400\n")
+		run := script.Parse(t, served()+"p1 n2 write x 13 [110,111] ok\n p1 n2 read x -> 13 [310,311] ok\n recovery at 100\n final at 300\n done at 400\n")
 		m := &run.Manifest
 		m.Version, m.Nodes, m.Derived.Faults, m.NoFailover = history.Version, []string{"n1", "n2", "n3"}, c.paced, c.declared
 		events := []history.Event{

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -93,6 +94,9 @@ func (r *Result) forbidden(run *history.Run, claim policy.Policy, data dataCheck
 				p.refute(v.Title())
 			}
 		}
+		if r.Model == driverrun.Workload {
+			p.waive(weaker.NeedsClient)
+		}
 		if !canShow(r.Model, name) && len(r.Parts) == 0 {
 			p.waive(fmt.Sprintf("it needs the %s workload", name.Of()))
 		}
@@ -144,7 +148,8 @@ const oneReplica = "the final reads reached only one replica"
 
 // implicit returns the promises that the claim makes without naming them, as they stand if no violation breaks them.
 func (r *Result) implicit(run *history.Run, claim policy.Policy, data dataCheck, gaps trial.Gaps) Promises {
-	promises := Promises{counted(claims.Consistent, r.Statistics.OK, "operation", cmp.Or(r.undecided(gaps.Service), r.hiddenByAllowed(claim)))}
+	answers := r.Statistics.OK - r.Statistics.Kinds[history.DriverRun].OK
+	promises := Promises{counted(claims.Consistent, answers, "operation", cmp.Or(r.undecided(gaps.Service), r.hiddenByAllowed(claim)))}
 	unread := strings.Join(gaps.Data, " ")
 
 	if !data.holdsNone {

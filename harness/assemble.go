@@ -96,7 +96,9 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 	r.load = load.New(config, sessions)
 	r.pacer.load = r.load
 	r.recovery = &recovery.Waiter{
-		Load: r.load, Limits: r.limits(), Timeout: r.recoveryTimeout, Ports: r.Target.Ports,
-		Logs: logsIn(r.files), Elected: r.Target.Elected, Logf: r.tell,
+		Load: r.load, Limits: r.limits(), Timeout: r.recoveryTimeout, Ledger: r.load.Ledger,
+		Nodes: &recovery.Nodes{Load: r.load, Topology: r.layout.Topology, Ports: r.Target.Ports, Health: r.health},
+		Logs:  logsIn(r.files), Elected: r.Target.Elected, Logf: r.tell,
 	}
+	r.pacer.recovery = r.recovery
 }

@@ -5,12 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/driving"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 	"github.com/rashomon-io/rashomon/internal/world/commands"
 )
@@ -65,9 +69,11 @@ func (r *run) prepareDrivers(ctx context.Context) (err error) {
 	if r.Target.Drivers == nil {
 		return nil
 	}
+	r.firstTraffic = sync.OnceValue(func() driving.Traffic { return r.drivers.Traffic(ctx) })
 	r.drivers, err = driving.New(ctx, r.Target.Drivers, driving.Config{
 		Cluster: clientSide{r.members}, Serving: r.members.Serving, Guard: r.guard, Secrets: r.secrets, Dir: r.files, Tally: r.tally,
 		Seed: r.Seed, Random: random(r.Seed, driversStream), Rate: r.Rate, LeaderOnly: r.Target.LeaderOnly, Logf: r.tell,
+		StartTimeout: r.limits().AtMost(r.startTimeout(), limits.ForClosing), Recovery: r.Recovery, Bound: r.policy().Bound(guarantee.LongFault),
 	})
 	if err == nil {
 		err = r.drivers.Prepare(ctx)
@@ -78,25 +84,54 @@ func (r *run) prepareDrivers(ctx context.Context) (err error) {
 	return nil
 }
 
-// startDrivers starts the drivers of the load. Without clients, the only worker does nothing until the drivers have ended.
-func (r *run) startDrivers(ctx context.Context) {
-	if r.drivers == nil {
-		return
-	}
+// A source is the load by which a trial is paced: the clients, or else the drivers.
+type source struct {
+	kinds func() history.Kinds
+	// quick means that the requests show when the system serves, and pinned that each needs only one node.
+	quick, pinned bool
+	// calibrate ends the warm-up, and finish follows the recovery phase.
+	calibrate func(context.Context) error
+	finish    func(ctx, clean context.Context, healed time.Duration) error
+	// These are fields of a Stage.
+	serves  func(cluster.Node, time.Duration) bool
+	updated func(time.Duration) []cluster.Node
+}
+
+// startDrivers starts the drivers, if there are any, and chooses the trial's source.
+func (r *run) startDrivers(ctx context.Context, w *workers) source {
 	recording := driving.Recording{Recorder: r.recorder, NewProcess: r.load.NewProcess}
-	if r.hasClients() {
-		r.drivers.Start(ctx, recording)
-		return
+	s := source{kinds: r.kinds, quick: true, pinned: true, calibrate: r.calibrate, serves: r.load.Serves, updated: r.load.Updated}
+	s.finish = func(ctx, clean context.Context, healed time.Duration) error {
+		return r.finishClients(ctx, clean, healed, w)
 	}
-	r.pacer.unobserved, recording.Completed = !r.drivers.ShowsService(), r.pacer.inform
-	r.drivers.Start(ctx, recording)
-	r.load.Generators = []load.Generator{func(round *load.Round, _ time.Duration, _ *history.Operation) (load.Step, bool) {
-		select {
-		case <-round.Done():
-		case <-r.drivers.Ended():
+	if !r.hasClients() {
+		s = source{
+			kinds: func() history.Kinds { return driverrun.Kinds }, quick: r.drivers.Quick, pinned: r.drivers.Pinned,
+			calibrate: func(context.Context) error { return nil },
+			finish: func(ctx, _ context.Context, _ time.Duration) error {
+				unrecovered := r.awaitDrivers(ctx)
+				r.begin(history.Final)
+				r.drivers.Check(ctx, unrecovered)
+				return r.failure(ctx)
+			},
 		}
-		return load.Step{}, false
-	}}
+		recording.Completed, r.load.Beside, r.recovery.Ledger = r.pacer.inform, r.drivers.Ended(), r.drivers.Ledger
+	}
+	if r.drivers != nil {
+		r.drivers.Start(ctx, recording)
+	}
+	return s
+}
+
+// awaitDrivers ends the drivers' load, and returns an error unless the system recovers for them.
+func (r *run) awaitDrivers(ctx context.Context) error {
+	concurrently.Sleep(ctx, r.healed+r.Recovery-r.recorder.Now()) // A load that runs once may have ended the phase.
+	r.drivers.Drain(ctx)
+	err := r.recovery.AwaitDrivers(ctx, r.drivers.Ledger, r.healed, func(nodes []cluster.Node) { r.drivers.Retry(ctx, nodes) })
+	if before, after := r.firstTraffic(), r.drivers.Traffic(ctx); before != nil && after != nil {
+		r.tried = map[history.Counter]int64{driverrun.NodesTried: int64(len(after.Since(before)))}
+	}
+	return err
 }
 
 // closeDrivers kills the drivers that still run. It may be called again.

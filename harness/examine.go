@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
@@ -111,7 +112,7 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 		found.Serving, found.Startup = r.layout.serving, r.startup
 		e := examiner{
 			Trial: r.Trial, Examination: &found, cluster: r.members, clients: r.clients, guard: r.guard, leaders: r.leaders,
-			claim: claim, recoveryTimeout: r.recoveryTimeout(), began: time.Now(),
+			claim: claim, recoveryTimeout: r.recoveryTimeout(), began: time.Now(), ledger: service.NewLedger(r.Target.LeaderOnly),
 		}
 		return whyNot(ctx, e.examine(ctx, workloads))
 	}
@@ -134,6 +135,7 @@ type examiner struct {
 	recoveryTimeout time.Duration
 	claim           history.Claim // for all workloads
 
+	ledger *service.Ledger
 	began  time.Time
 	last   time.Duration // moment that was stamped, as no two are the same
 	opened int           // so far
@@ -177,6 +179,7 @@ func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 			}, checker.Options{})
 		}
 	}
+	e.askKilled(ctx, workloads, restarted)
 	concurrently.Sleep(ctx, lastLook)
 	e.Linked = e.cluster.Linked()
 	return context.Cause(ctx)
@@ -269,12 +272,32 @@ func (e *examiner) readBack(ctx context.Context, look *Look, restarted time.Time
 			}
 			done := v.carryOut(ctx, operation, e.recoveryTimeout-time.Since(restarted))
 			look.Operations = append(look.Operations, done)
-			if e.Return == 0 && done.Answered() && (done.Server() == e.Killed || e.Target.LeaderOnly && e.returns(ctx, restarted)) {
-				e.Return = time.Since(restarted)
-			}
+			e.noteReturn(ctx, &done, restarted)
 			turn = Turn{Now: time.Since(began), Previous: &done}
 		}
 		v.leave()
+	}
+}
+
+// noteReturn sets Return if the operation shows that the killed node is back.
+func (e *examiner) noteReturn(ctx context.Context, o *history.Operation, restarted time.Time) {
+	if e.Return == 0 && o.Answered() && (o.Server() == e.Killed || e.Target.LeaderOnly && e.returns(ctx, restarted)) {
+		e.Return = time.Since(restarted)
+	}
+}
+
+// askKilled sends the killed node samples until it answers, if no final operation has observed it. Locks have none.
+func (e *examiner) askKilled(ctx context.Context, workloads []Sampler, restarted time.Time) {
+	i := slices.IndexFunc(e.Looks, Look.Works)
+	if i < 0 || e.ledger.Status(service.Scope{Node: e.Killed, Group: service.Any}, restarted.Sub(e.began)).State != service.NotObserved {
+		return
+	}
+	e.Workload = workloads[i]
+	v := &visit{examiner: e, node: e.Killed}
+	defer v.leave()
+	for e.Return == 0 && time.Since(restarted) < e.recoveryTimeout && rest(ctx, listenPoll) {
+		done := v.carryOut(ctx, workloads[i].Samples(e.values.next(workloads[i]))[0], 0)
+		e.noteReturn(ctx, &done, restarted)
 	}
 }
 
@@ -352,6 +375,7 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 	load.Conclude(&o, output, err)
 	o.Error = v.secrets.Mask(o.Error)
 	o.Complete = v.stamp()
+	v.ledger.Observe(&o, v.kinds(), v.Timeout)
 	if o.Outcome == history.Info {
 		v.leave()
 	}

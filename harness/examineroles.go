@@ -23,7 +23,7 @@ func (e *examiner) restartOtherRoles(ctx context.Context) error {
 		}
 		node := stage.nodes[0]
 		e.tell("restarting %s of role %s …", node, role.Name)
-		if err := e.restartNode(ctx, node, role.Dependency, stage); err != nil {
+		if err := e.restartNode(ctx, node, role); err != nil {
 			return fmt.Errorf("restart %s of role %s: %w", node, role.Name, err)
 		}
 		e.Restarted = append(e.Restarted, node)
@@ -31,10 +31,10 @@ func (e *examiner) restartOtherRoles(ctx context.Context) error {
 	return nil
 }
 
-// restartNode returns when the node listens as it did before, and its role is ready.
-func (e *examiner) restartNode(ctx context.Context, node cluster.Node, gracefully bool, role stage) (err error) {
+// restartNode returns when the node listens as it did before, and is healthy.
+func (e *examiner) restartNode(ctx context.Context, node cluster.Node, role Role) (err error) {
 	listened := listening.OnAny(ctx, e.cluster, node, e.Target.Ports)
-	if stopper, ok := cluster.As[cluster.Stopper](e.cluster); ok && gracefully {
+	if stopper, ok := cluster.As[cluster.Stopper](e.cluster); ok && role.Dependency {
 		_, err = stopper.Stop(ctx, node, gracefulStop)
 	} else {
 		err = e.cluster.Kill(ctx, node)
@@ -47,11 +47,11 @@ func (e *examiner) restartNode(ctx context.Context, node cluster.Node, gracefull
 	if listened {
 		err = awaitListening(ctx, e.cluster, node, e.Target.Ports)
 	}
-	if err != nil || role.ready == nil {
+	if err != nil || role.Health == nil {
 		return err
 	}
 	for {
-		err = e.guard.Do(ctx, role.what, func(ctx context.Context) error { return role.ready(ctx, e.cluster) })
+		err = role.checkHealth(ctx, e.guard, e.cluster, node)
 		if err == nil || !rest(ctx, listening.Probe) {
 			return err
 		}

@@ -10,7 +10,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
@@ -18,10 +20,10 @@ import (
 type faultPacer struct {
 	trial           *Trial
 	load            *load.Load
-	plannedQuiet    time.Duration                // before the warm-up
-	recoveryTimeout func() time.Duration         // nil if the user has limited the waits
-	leaders         *leaderQuery                 // nil if the system has no leader
-	unobserved      bool                         // no operation shows whether the system serves, so faults cannot wait for that
+	plannedQuiet    time.Duration        // before the warm-up
+	recoveryTimeout func() time.Duration // nil if the user has limited the waits
+	leaders         *leaderQuery         // nil if the system has no leader
+	recovery        *recovery.Waiter
 	current         atomic.Pointer[pacing.Pacer] // nil before the faults phase
 }
 
@@ -29,16 +31,20 @@ type faultPacer struct {
 const minLeaderPoll = 50 * time.Millisecond
 
 // start creates the pacer at the beginning of the faults phase.
-func (p *faultPacer) start(began time.Duration, leaders *leaderQuery) {
+func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) {
 	p.leaders = leaders
 	extends, allowance := p.trial.automatic.duration, p.trial.Duration-DefaultDuration
-	if p.unobserved {
+	if !s.quick {
 		extends, allowance = false, 0
 	}
+	var bound time.Duration
+	if p.trial.policy().Available() == "" {
+		bound = p.trial.limits().Outlasted(guarantee.LongFault)
+	}
 	pacer := pacing.New(pacing.Config{
-		Began: began, Extends: extends, Allowance: allowance,
+		Began: began, Extends: extends, Allowance: allowance, Undecided: p.recovery.Undecided, Bound: bound,
 		Limit: p.trial.failoverTimeout(), LimitText: p.trial.describeTimeout("Failover", p.trial.failoverTimeout()),
-		Recovery: p.recoveryTimeout, Timeout: p.trial.Timeout, Waits: p.trial.Waits, Kinds: p.trial.kinds(),
+		Recovery: p.recoveryTimeout, Timeout: p.trial.Timeout, Waits: p.trial.Waits, Kinds: s.kinds(),
 		Stateless: p.trial.frontNodes(), HasLeader: p.leaders != nil, NoFailover: p.trial.Target.NoFailover,
 		Cuts: slices.Contains(p.trial.needs(), cluster.CutFault), Observe: !p.trial.isVirtual(),
 	})
@@ -119,7 +125,7 @@ func (p *faultPacer) pace(ctx context.Context, next history.Event) time.Duration
 		p.leaders.prefetch(ctx) // the nemesis asks too, but then it is too late to hold the fault
 	}
 	for {
-		recovered := next.Type == history.Inject && (!p.trial.hasClients() || !p.load.Recovery(p.load.Situation.LastHealed()).Waits)
+		recovered := next.Type == history.Inject && p.recovery.Recovered()
 		decision := pacer.Decide(p.load.Recorder.Now(), next, recovered)
 		p.recordAll(decision.Events)
 		p.load.Throttle(decision.Load)

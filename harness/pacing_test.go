@@ -242,7 +242,7 @@ func TestRecoveryAfterARestart(t *testing.T) {
 	}{
 		"restarts in 20 s":   {&primarySystem{restart: 20 * time.Second}, 0, checker.AsClaimed, ""},
 		"restarts in 150 s":  {&primarySystem{restart: 150 * time.Second}, 0, checker.AsClaimed, ""},
-		"is still starting":  {&primarySystem{restart: time.Hour}, 0, checker.Undecided, "n1 may still be starting: no port was open within the start timeout of 3m0s"},
+		"never listens":      {&primarySystem{restart: time.Hour}, 0, checker.NotAsClaimed, "A port of n1 was closed; if it needs longer to start, raise --start-timeout"},
 		"explicit timeout":   {&primarySystem{restart: time.Hour}, 9 * time.Second, checker.Undecided, "within the recovery timeout of 9s (--recovery-timeout"},
 		"has lost its table": {&primarySystem{restart: 20 * time.Second, forgets: true}, 0, checker.NotAsClaimed, string(anomaly.NoRecovery)},
 	} {

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/readback"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
@@ -41,14 +42,18 @@ func (r *run) phases(ctx, clean context.Context) error {
 	if r.aging.Ages {
 		sample = readback.NewSample(r.Workload.Name(), r.load.Generators, MaxConcurrency)
 	}
-	r.startDrivers(ctx)
+	r.source = r.startDrivers(ctx, workers)
 	r.load.Start(ctx)
 	defer r.load.Stop()
 	if r.aging.Ages {
 		a := ager{r.members, r.load, r.aside, filepath.Join(r.files, oldDisks), r.aging.Until, aging.Progress{ValueSize: r.ValueSize}, sample}
 		return a.run(ctx)
 	}
-	unanswered := r.warmUp(clean)
+	warm := make(chan struct{})
+	defer r.recovery.Nodes.Survey(ctx, xslices.Filter(r.members.Nodes(), r.surveys), warm)()
+	r.load.Wait(clean, r.Quiet, r.Operations)
+	unanswered := r.source.calibrate(clean)
+	close(warm)
 	if r.Age > 0 && r.watch.sawCrash() { // which is a violation, and explains the silence
 		unanswered = nil
 	}
@@ -63,8 +68,8 @@ func (r *run) phases(ctx, clean context.Context) error {
 			}
 		}
 	}
-	stopWatching := sync.OnceFunc(concurrently.Start(ctx, r.recovery.WatchRestarts))
-	defer stopWatching()
+	r.stopWatching = sync.OnceFunc(concurrently.Start(ctx, r.recovery.Watch))
+	defer r.stopWatching()
 	heal := func() error { return nil }
 	if clean.Err() == nil {
 		if r.leaders == nil {
@@ -91,7 +96,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 	}
 	r.healed = r.recorder.Now()
 	if r.drivers != nil {
-		r.drivers.Healed()
+		r.drivers.Healed(r.healed)
 	}
 	if r.endIfCollapsed(clean) {
 		return r.failure(ctx)
@@ -102,20 +107,19 @@ func (r *run) phases(ctx, clean context.Context) error {
 	}
 	r.begin(history.Recovery)
 	healed := r.recorder.Now()
-	if !r.hasClients() {
-		concurrently.Sleep(ctx, r.Recovery)
-		r.begin(history.Final)
-		r.drivers.Finish(ctx, r.recoveryTimeout())
-		return r.failure(ctx)
-	}
 	r.load.Wait(ctx, r.Recovery, 0)
+	return r.source.finish(ctx, clean, healed)
+}
+
+// finishClients waits until the system has recovered for the clients and any drivers, and issues the final operations.
+func (r *run) finishClients(ctx, clean context.Context, healed time.Duration, workers *workers) error {
 	decided := func() bool { return r.inspection.EndsEarly() && (r.watch.sawCrash() || r.recovery.Failed()) }
 	if !decided() {
 		recovering, release := untilCollapse(ctx, clean)
 		r.recovery.Await(recovering, healed)
 		release()
 	}
-	stopWatching()
+	r.stopWatching()
 	r.load.Stop()
 	if err := r.failure(ctx); err != nil {
 		return err
@@ -126,7 +130,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 		return nil
 	}
 	if r.drivers != nil && !r.measured {
-		r.drivers.Finish(ctx, r.recoveryTimeout())
+		r.drivers.Check(ctx, r.awaitDrivers(ctx))
 	}
 	if !r.measured && !r.recovery.Failed() && !r.watch.sawCrash() {
 		healthyPhase{r.Trial, r.load, workers, r.recoveryTimeout()}.run(ctx)
@@ -160,13 +164,9 @@ func (r *run) endIfCollapsed(clean context.Context) bool {
 	return true
 }
 
-// warmUp runs the quiet phase and then fixes the timeout and the rate. It returns an error if no
+// calibrate extends the quiet phase if necessary, and fixes the timeout and the rate. It returns an error if no
 // answer arrives, because faults would then show nothing.
-func (r *run) warmUp(ctx context.Context) error {
-	r.load.Wait(ctx, r.Quiet, r.Operations)
-	if !r.hasClients() {
-		return nil
-	}
+func (r *run) calibrate(ctx context.Context) error {
 	calibration := r.load.Calibration
 	planned := r.recorder.Now()
 	state := func(now time.Duration) pacing.WarmUp {
@@ -187,7 +187,7 @@ func (r *run) warmUp(ctx context.Context) error {
 		return fmt.Errorf("none of the %d operations in the warm-up got an answer: %d failed and %d have an unknown outcome, for example %s; check the client, the setup of the cluster, and the timeout of %v",
 			counts.All(), counts.Failed, counts.Unknown, counts.Example, calibration.Timeout())
 	}
-	if only := r.load.OnlyServer(); only != "" {
+	if only := r.load.Ledger.OnlyServer(); only != "" {
 		r.tell("only %s answers requests; if only the leader serves, set %s", only, r.leaderOnlySetting())
 	}
 	calibration.Finish(r.Concurrency - r.observerCount())
@@ -203,7 +203,7 @@ func (r *run) warmUp(ctx context.Context) error {
 func (r *run) faults(ctx, clean context.Context) (heal func() error) {
 	r.begin(history.Faults)
 	began := r.recorder.Now()
-	r.pacer.start(began, r.leaders)
+	r.pacer.start(began, r.leaders, r.source)
 	heal = func() error { return nil }
 	phase, end := context.WithCancelCause(clean)
 	defer end(nil)
@@ -280,14 +280,11 @@ func (r *run) play(trial, clean context.Context, endPhase func(cause error)) (he
 			}
 			logsIn(r.files).Follow(ctx, r.members.Nodes, written, visit)
 		},
-		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.liveness(clean, r.recovery),
+		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.liveness(clean, r.recovery, r.source),
 		Record: func(event history.Event) { r.pacer.recordFault(ctx, event, &polling) },
 
-		Roles: r.Target.Roles, Maintenance: r.Target.Maintenance, Serves: r.load.Serves, Updated: r.load.Updated, CaughtUp: r.caughtUp,
+		Roles: r.Target.Roles, Maintenance: r.Target.Maintenance, Serves: r.source.serves, Updated: r.source.updated, CaughtUp: r.caughtUp,
 		AwaitsFailover: func(fault int) bool { return r.pacer.current.Load().AwaitsFailover(r.recorder.Now(), fault) },
-	}
-	if !r.hasClients() {
-		stage.Serves, stage.Updated = nil, nil
 	}
 	if r.leaders != nil {
 		stage.Leader, stage.Leaders, stage.LeaderTimeout = r.leaders.leader, r.leaders.all, r.leaders.slow

@@ -35,6 +35,9 @@ type Role struct {
 	// it, are what the next role's need at their start. It is called as Target.Ready is,
 	// within the same start timeout. By default, a dependency is ready when its nodes listen.
 	Ready func(context.Context, cluster.Cluster) error
+	// Health, if not nil, returns nil while a node of this role is up. Unlike Ready, it is called again after faults, also
+	// concurrently, so it must change nothing. By default, a node is up when it listens or, if it never had a port, when it runs.
+	Health func(context.Context, cluster.Cluster, cluster.Node) error
 }
 
 // A layout is what the roles make of the nodes.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -25,6 +26,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/logtimes"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/inputs"
@@ -59,10 +61,15 @@ type run struct {
 	changer  *membership.Changer
 	prober   *probing.Prober
 	load     *load.Load
+	source   source
 	pacer    *faultPacer
 	recovery *recovery.Waiter
 	meter    *coverage.Meter
 	catchUp  func() *history.CatchUp // waits for the replicas, once
+
+	firstTraffic func() driving.Traffic    // of the drivers, until the first fault
+	tried        map[history.Counter]int64 // what they have tried since then
+	stopWatching func()                    // the restarted nodes
 
 	manifest  history.Manifest // as it was last written
 	startup   time.Duration    // until the cluster served
@@ -233,7 +240,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	}
 	r.inspection.Begin()
 	r.assemble()
-	r.recorder.Annotate(func(e *history.Event) { r.meter.Annotate(ctx, e) })
+	r.recorder.Annotate(func(e *history.Event) { r.annotate(ctx, e) })
 	r.watch.recordBy(r.recorder.Event)
 	clean, endClean := context.WithCancelCause(ctx)
 	defer endClean(nil)
@@ -294,6 +301,18 @@ func (r *run) record(ctx context.Context) (err error) {
 	return err
 }
 
+// annotate adds what the world knows to the event of a fault.
+func (r *run) annotate(ctx context.Context, e *history.Event) {
+	r.meter.Annotate(ctx, e)
+	if r.drivers != nil {
+		r.firstTraffic()
+	}
+	network, ok := cluster.As[interface{ LongestBackoff() time.Duration }](r.members)
+	if ok && e.Type == history.Heal && r.policy().Needs(guarantee.LongFault) {
+		e.Resumed = e.Time + network.LongestBackoff()
+	}
+}
+
 // collect inspects the idle cluster after the final reads. The nodes are not used afterwards.
 func (r *run) collect(ctx context.Context) error {
 	concurrently.Sleep(ctx, lastLook) // a node that the last operations bring down takes a moment to exit
@@ -306,7 +325,9 @@ func (r *run) collect(ctx context.Context) error {
 	uncollected := r.collectAssertions(ctx)
 	r.evidence.EndWriting(ctx)
 	if r.nemesisName() != "none" {
-		r.recorder.Event(r.meter.Finish(ctx, unlinked, r.Target.LogFiles))
+		used := r.meter.Finish(ctx, unlinked, r.Target.LogFiles)
+		maps.Copy(used.Activity.Counts, r.tried)
+		r.recorder.Event(used)
 	}
 	recordUntested(r.members.Cluster, r.recorder)
 	r.endDeterminism()

@@ -89,6 +89,9 @@ func (s *starter) start(ctx context.Context) error {
 			return fmt.Errorf("prepare %s: %w", s.trial.Target, err)
 		}
 	}
+	if err := s.awaitHealth(starting); err != nil {
+		return err
+	}
 	if err := s.settle(ctx); err != nil {
 		return err
 	}

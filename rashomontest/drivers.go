@@ -39,7 +39,8 @@ type Drivers struct {
 
 // A DriverRun is what one run of a driver is given.
 type DriverRun struct {
-	// Address is that of the node to use. It changes after a run has failed.
+	// Address is that of the node to use. It changes after a run has failed. A quick load that does not check itself also
+	// gets each node before and after the faults, and its parallel runs are spread over them.
 	Address string
 	// Nodes are all that serve clients. Of their fields, Ports is not set.
 	Nodes []Peer

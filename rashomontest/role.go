@@ -41,6 +41,9 @@ type Role struct {
 	// Ready, if not nil, returns nil once the node at an address can be used by the next role. By default, a dependency
 	// is ready when it listens, and any other role at once.
 	Ready func(ctx context.Context, address string) error
+	// Health, if not nil, returns nil while the node at an address is up. Unlike Ready, it is called again after faults, so
+	// it must change nothing. By default, a node is up when it listens or, if it never had a port, when it runs.
+	Health func(ctx context.Context, address string) error
 	// Leader is like System.Leader for the nodes of this role.
 	Leader func(ctx context.Context, address string) (leads bool, err error)
 }
@@ -132,6 +135,11 @@ func (r Role) converted() harness.Role {
 	role := harness.Role{Name: r.Name, Serves: r.Serves, Dependency: r.Dependency, Port: r.Port}
 	if r.Nodes > 0 {
 		role.Count = func(int) int { return r.Nodes }
+	}
+	if r.Health != nil {
+		role.Health = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
+			return r.Health(ctx, c.Address(node))
+		}
 	}
 	if r.Ready != nil {
 		role.Ready = func(ctx context.Context, c cluster.Cluster) error {

@@ -24,11 +24,14 @@ func (s *Statistics) measureOutages(run *history.Run) {
 		return
 	}
 	record, lags := served.Of(run), served.LagsOf(run)
-	s.Outage.What = "no outage was seen"
-	for _, outage := range record.Outages(record.Nodes(), record.Load()) {
-		if !outage.Overload {
-			s.Outage = Outage{outage.From, outage.Length(), outage.String()}
-			break
+	if record.Load().Length() > 0 {
+		s.Outage.What = "no outage was seen"
+	}
+	if outages := record.Outages(record.Nodes(), record.Load()); len(outages) > 0 {
+		longest := outages[0]
+		s.Outage = Outage{longest.From, longest.Length(), longest.String()}
+		if longest.Excuse != "" {
+			s.Outage.What += ", but " + longest.Excuse
 		}
 	}
 	s.Unmeasured = record.Unmeasured(record.Load())

@@ -236,7 +236,8 @@ const (
 	// answered the reads or the updates that were invoked since. Detail, if not empty, says that no
 	// update, or no read, was acknowledged through any node; then Nodes may be empty.
 	// Reason is empty if all nodes ran then and all links were whole, as had been
-	// verified; else it says what was not.
+	// verified; else it says what was not. Mode is "drivers" if the requests were runs of drivers. It is
+	// "health" if the one of Nodes was not up, and Detail then says why.
 	Unserved EventType = "unserved"
 	// Unlinked: faults of links did not separate the nodes, for the Reason: none ever
 	// connected to another over a link, or one did past the one of Links. Only runs of
@@ -334,6 +335,8 @@ type Event struct {
 	// Listening says, for the nodes of an Unserved event, whether their ports were open. A node has no
 	// entry if that is unknown.
 	Listening map[string]bool `json:"listening,omitempty"`
+	// Resumed, on a Heal, is when TCP will have sent all lost data again. Only a simulation knows that.
+	Resumed time.Duration `json:"resumed_ns,omitempty"`
 	// Elections is how many elections were seen during a Liveness check.
 	Elections int `json:"elections,omitempty"`
 	// Took is how long the action needed, ending at Time.

@@ -23,8 +23,8 @@ const (
 	// Stall reports that the harness itself did not run for Took before Time. Clients and
 	// link proxies stand still during a stall.
 	Stall EventType = "stall"
-	// Listens reports that the one of Nodes, which a fault had restarted, accepted connections. It is recorded only if
-	// the cluster did not serve yet.
+	// Listens reports that the one of Nodes, which a fault had restarted, was up: it passed its health check, accepted
+	// connections, or never had a port. It is recorded only if the node had not answered a client yet.
 	Listens EventType = "listens"
 )
 

@@ -280,6 +280,7 @@ func (f *file) validateSteps() error {
 	steps := map[string]*step{"leader": f.Leader.step, "ready": f.Ready.step}
 	for _, r := range f.Roles {
 		steps["roles: "+r.Name+": ready"], steps["roles: "+r.Name+": leader"] = r.Ready, r.Leader
+		steps["roles: "+r.Name+": health"] = r.Health
 	}
 	if f.Database != nil {
 		if err := f.Database.validate(example); err != nil {

@@ -48,23 +48,23 @@ func termOf(said string) (int, error) {
 // allAnswer returns nil if every node that clients ask answers the step with ok.
 func (s *system) allAnswer(ctx context.Context, c cluster.Cluster, step *step, nodes []cluster.Node) error {
 	if _, simulated := cluster.As[launcher](c); simulated && len(step.Run) > 0 {
-		return s.sessionOf(c).readiness.check(func() error { return s.askAll(ctx, c, step, nodes) })
+		return s.sessionOf(c).readiness.check(func() error { return s.askAll(ctx, c, "ready", step, nodes) })
 	}
-	return s.askAll(ctx, c, step, nodes)
+	return s.askAll(ctx, c, "ready", step, nodes)
 }
 
 // askAll is allAnswer without pauses between attempts.
-func (s *system) askAll(ctx context.Context, c cluster.Cluster, step *step, nodes []cluster.Node) error {
+func (s *system) askAll(ctx context.Context, c cluster.Cluster, key string, step *step, nodes []cluster.Node) error {
 	a := s.newAsker(c)
 	defer a.close()
 	for _, node := range nodes {
 		r := reply{question: s.question(c, node)}
 		_, err := a.exchange(ctx, step, &r)
 		if errors.Is(err, harness.ErrPrecondition) {
-			return fmt.Errorf("ready: %s reports that it is not ready: %s", node, r.summary())
+			return fmt.Errorf("%s: %s reports that it is not ready: %s", key, node, r.summary())
 		}
 		if err != nil {
-			return fmt.Errorf("ready: %s: %w", node, err)
+			return fmt.Errorf("%s: %s: %w", key, node, err)
 		}
 	}
 	return nil

@@ -20,6 +20,7 @@ type role struct {
 	Serves     bool   `json:"serves,omitempty" jsonschema:"whether clients connect to these nodes; if no role sets it, clients connect to all nodes that are not dependencies"`
 	Dependency bool   `json:"dependency,omitempty" jsonschema:"whether these nodes are not under test, so that by default they are only cut off, slowed, paused and restarted gracefully"`
 	Ready      *step  `json:"ready,omitempty" jsonschema:"step that each of these nodes must pass before the nodes of the next role start (default for a dependency: it listens)"`
+	Health     *step  `json:"health,omitempty" jsonschema:"repeatable step that one of these nodes passes while it is up (default: it listens or, if it never had a port, runs)"`
 	Leader     *step  `json:"leader,omitempty" jsonschema:"step that asks one of these nodes whether it leads its role"`
 
 	Program     []text          `json:"program,omitempty" jsonschema:"the role's own command"`
@@ -148,6 +149,11 @@ func (s *system) roles() []harness.Role {
 		converted := harness.Role{Name: r.Name, Serves: r.Serves, Dependency: r.Dependency, Port: valueOf(r.Port)}
 		if r.Count > 0 {
 			converted.Count = func(int) int { return r.Count }
+		}
+		if r.Health != nil {
+			converted.Health = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
+				return s.askAll(ctx, c, "health", r.Health, []cluster.Node{node})
+			}
 		}
 		if r.Ready != nil {
 			converted.Ready = func(ctx context.Context, c cluster.Cluster) error {

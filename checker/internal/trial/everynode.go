@@ -80,7 +80,7 @@ func EveryNodeAnswers(run *history.Run) (violations []anomaly.Violation, answers
 			continue
 		}
 		current.add(o)
-		if current.exceeds(limit) && !record().Overloaded(class, []string{o.Node}, service.Span{From: current.first.Invoke, To: o.Complete}) {
+		if current.exceeds(limit) && record().OverloadEnds(class, []string{o.Node}, service.Span{From: current.first.Invoke, To: o.Complete}) <= o.Complete-limit {
 			violations = append(violations, current.violation(run, class))
 			delete(nodes, o.Node)
 		}

@@ -56,6 +56,32 @@ func termsBegun(run *history.Run, check history.Event) (most int) {
 	return most
 }
 
+// A tally counts operations of one sort.
+type tally struct {
+	before       int    // acknowledged before the healing
+	tried, acked int    // since then
+	example      string // the last to be invoked
+	at           time.Duration
+}
+
+func (t *tally) add(o *history.Operation, since time.Duration, acked bool) {
+	switch {
+	case o.Invoke >= since && acked:
+		t.acked++
+	case acked:
+		t.before++
+	}
+	if o.Invoke < since {
+		return
+	}
+	t.tried++
+	if o.Error != "" && o.Invoke >= t.at {
+		t.example, t.at = o.Error, o.Invoke
+	}
+}
+
+func (t *tally) none() bool { return t.before > 0 && t.acked == 0 }
+
 // A silence describes the operations of one kind that were sent to the quorum.
 type silence struct {
 	tally               // of the second half of the check

@@ -9,7 +9,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
@@ -19,51 +21,67 @@ const (
 	raiseRecovery          = " If the system needs longer, raise --recovery-timeout."
 )
 
-// longOutages returns the first outage that outlasted the recovery timeout without any fault, although a later fault may
-// have cured it, or else a key that still failed when the harness stopped waiting. If something excuses that key,
-// it is a gap.
-func longOutages(run *history.Run) (violations []anomaly.Violation, gaps []string) {
-	limit := cmp.Or(run.Manifest.Timeouts.Recovery, run.Manifest.Derived.RecoveryTimeout, defaultRecoveryTimeout)
-	wait, waited := lastUnserved(run)
-	if !waited && service.LoadEnd(run) <= limit || !unansweredSince(run, 0) {
-		return nil, nil
+// checkOutages adds the first outage that outlasted the recovery timeout without any fault, although a later fault may
+// have cured it, or else a key that still failed when the harness stopped waiting.
+func (r *recovery) checkOutages() {
+	run, wait := r.run, r.wait
+	limit, end := cmp.Or(run.Manifest.Timeouts.Recovery, run.Manifest.Derived.RecoveryTimeout, defaultRecoveryTimeout), service.LoadEnd(run)
+	if !r.waited() && end <= limit || !unansweredSince(run, 0) {
+		return
+	}
+	add := func(key string, at time.Duration, text string) {
+		r.violations = slices.Insert(r.violations, 0, anomaly.Violation{Anomaly: anomaly.NoRecovery, Key: key, Time: at, Sentence: text + "." + raiseRecovery})
 	}
 	record := service.Of(run)
 	for _, w := range calm.FaultFree(run) {
-		if waited && w.To > wait.Time-wait.Took { // What the harness waited for has rules of its own.
-			w.To = wait.Time - wait.Took
+		if r.waited() || wait.Mode == driverrun.WaitMode { // That wait has decided the rest. For drivers, it begins after their last run.
+			w.To = min(w.To, r.since)
 		}
-		if what, outage, found := firstLongOutage(run, record, w.Span, limit); found {
-			return []anomaly.Violation{{Anomaly: anomaly.NoRecovery, Key: outage.Key, Time: outage.To, Sentence: fmt.Sprintf(
-				"The system did not recover within %v: from %s on, no fault was active and all nodes were running, but %s for %s%s.%s",
-				limit, sentence.Seconds(outage.From), what, sentence.Seconds(outage.Length()), exampleError(run, outage), raiseRecovery)}}, nil
-		}
-	}
-	if !waited || wait.Detail != "" || noRecovery(run) != nil {
-		return nil, nil
-	}
-	for _, k := range record.KeyOutages() {
-		if k.Ended || k.From > wait.Time-wait.Took/2 || k.To < wait.Time-wait.Took/4 {
+		if w.Length() <= limit {
 			continue
 		}
-		outage := service.Outage{Span: k.Within(service.Span{From: wait.Time - wait.Took, To: wait.Time}), Class: k.Class, Key: k.Key}
-		text := fmt.Sprintf("%s for %s after the faults, although other keys were served%s", outage, sentence.Seconds(outage.Length()), exampleError(run, outage))
-		damaged := slices.ContainsFunc(run.Nodes(), func(node string) bool { return damagedBy(run, node, wait.Time) })
-		if wait.Reason != "" || damaged {
-			return nil, []string{"A key did not recover: " + text + "."}
+		if what, outage, found := firstLongOutage(run, record, w.Span, limit); found {
+			add(outage.Key, outage.To, fmt.Sprintf("The system did not recover within %v: from %s on, no fault was active and all nodes were running, but %s for %s%s",
+				limit, sentence.Seconds(outage.From), what, sentence.Seconds(outage.Length()), exampleError(run, outage)))
+			return
 		}
-		return []anomaly.Violation{{Anomaly: anomaly.NoRecovery, Key: k.Key, Time: wait.Time, Sentence: "A key did not recover: " + text + "." + raiseRecovery}}, nil
+		if lapse, found := longLapse(run, min(w.To, end), limit); found && w.To < end {
+			add("", w.To, describeKind(lapse, fmt.Sprintf(" in the %v without faults before %s", limit, sentence.Seconds(w.To))))
+			return
+		}
 	}
-	return nil, nil
+	if !r.waited() || wait.Detail != "" || r.total {
+		return
+	}
+	for _, k := range record.KeyOutages() {
+		if k.Ended || k.From > r.late() || k.To < wait.Time-wait.Took/4 {
+			continue
+		}
+		outage := service.Outage{Span: k.Within(service.Span{From: r.since, To: wait.Time}), Class: k.Class, Key: k.Key}
+		text := fmt.Sprintf("A key did not recover: %s for %s after the faults, although other keys were served%s", outage, sentence.Seconds(outage.Length()), exampleError(run, outage))
+		if r.excused("") || slices.ContainsFunc(run.Nodes(), r.excused) {
+			r.gaps = append(r.gaps, text+".")
+		} else {
+			add(k.Key, wait.Time, text)
+		}
+		return
+	}
+}
+
+// longLapse returns a kind of request that had been failing for longer than the limit at the given time.
+func longLapse(run *history.Run, at, limit time.Duration) (service.Lapse, bool) {
+	ledger := service.LedgerOf(run, at)
+	lapse := xslices.Find(ledger.Lapses(run.Members(at), at-limit), func(l service.Lapse) bool {
+		failedEarlier := ledger.Status(l.Scope, 0).Failures > l.Failures
+		return l.Kind != "" && l.State == service.NotServed && failedEarlier && l.Group != service.Runs
+	})
+	return lapse, lapse.Kind != ""
 }
 
 // firstLongOutage looks for an outage of all nodes, and then for a node whose reads hung. A node that refuses requests
 // may do so by design.
 func firstLongOutage(run *history.Run, record *service.Record, window service.Span, limit time.Duration) (what string, _ service.Outage, found bool) {
-	if window.Length() <= limit {
-		return "", service.Outage{}, false
-	}
-	tooLong := func(o service.Outage) bool { return o.Certain > limit && !o.Overload }
+	tooLong := func(o service.Outage) bool { return o.Certain > limit }
 	for _, outage := range record.Outages(record.Nodes(), window) {
 		if tooLong(outage) && (outage.Class == serving.Reads || !hasLocks(run)) {
 			return outage.String(), outage, true

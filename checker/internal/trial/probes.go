@@ -141,7 +141,7 @@ func (c *probeCheck) checkCatchUp() string {
 		return "catch-up not checked"
 	}
 	// Followers cannot catch up without a leader, and other checks report a cluster that has none.
-	e, unserved := lastUnserved(c.run)
+	e, unserved := lastUnserved(c.run, "")
 	unavailable := unserved && e.Detail != "" || len(outcome.Down) > 0 && 2*len(outcome.Down) >= len(c.run.Members(history.Never))
 	for _, lag := range outcome.Behind {
 		switch {

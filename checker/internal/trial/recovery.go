@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,200 +10,248 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
-// noRecovery is a violation if the cluster had its time to serve again, all nodes
-// ran and all links were whole, and no read or no update was acknowledged since,
-// through any node, though some had been before. (If none ever was, the run is
-// vacuous: the fault may be the client's.)
-func noRecovery(run *history.Run) []anomaly.Violation {
-	e, found := lastUnserved(run)
-	if !found || e.Reason != "" {
-		return nil
-	}
-	healed := e.Time - e.Took
-	var reads, updates tally
-	for o := range run.History.Each() {
-		m := run.Manifest.Kinds.OfOperation(o)
-		if m.Reads {
-			reads.add(o, healed, o.Outcome == history.OK || corrupt.Marked(o))
-		}
-		if m.Updates {
-			updates.add(o, healed, corrupt.Marked(o) || m.Changed(o) || m.Granted(o) || o.Answered() && !m.Compares)
-		}
-	}
-	var what string
-	failing := updates // of which an error is quoted
-	if reads.none() && (!updates.none() || reads.example != "") {
-		failing = reads
-	}
-	switch {
-	case reads.none() && updates.none():
-		what = fmt.Sprintf("no read or update was acknowledged (%d attempted)", reads.tried+updates.tried)
-	case reads.none():
-		what = fmt.Sprintf("no read was acknowledged (%d attempted)", reads.tried)
-	case updates.none():
-		what = fmt.Sprintf("no update was acknowledged (%d attempted)", updates.tried)
-	default:
-		return nil
-	}
-	text := fmt.Sprintf("The cluster did not recover: by %s all faults were healed, all nodes were running and all links were up, but in the next %s %s",
-		sentence.Seconds(healed), sentence.Seconds(e.Took), what)
-	if faultless(run) {
-		text = fmt.Sprintf("The cluster stopped serving requests: no fault was injected, all nodes were running and all links were up, but for %s starting at %s %s",
-			sentence.Seconds(e.Took), sentence.Seconds(healed), what)
-	}
-	if failing.example != "" {
-		text += "; example error: " + sentence.OneLine(failing.example)
-	}
-	if len(e.Nodes) > 0 {
-		text += fmt.Sprintf("; %s served no requests", plural.And(e.Nodes))
-	}
-	return []anomaly.Violation{{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: text + ". If the system needs longer, raise --recovery-timeout."}}
+// minUnanswered is the number of requests that show that a node does not serve. Fewer may fail on old connections.
+const minUnanswered = 3
+
+// A recovery is what one load shows of the time after the faults. A lapse of its ledger is a violation if the harness
+// has waited for it and nothing excuses it. Otherwise it is a gap.
+type recovery struct {
+	run   *history.Run
+	wait  history.Event // the Unserved event, or zero
+	since time.Duration
+
+	violations []anomaly.Violation
+	gaps       []string
+	total      bool // whether no node has served the reads, or the updates
 }
 
-// stuckNodes has a violation for each node that did not recover, if the rest of the cluster did.
-func stuckNodes(run *history.Run) (all []anomaly.Violation) {
-	all, _ = lapses(run)
-	e, _ := lastUnserved(run)
-	for _, node := range e.Nodes {
-		if requests := stuck(run, e, node); requests != nil && noRecovery(run) == nil {
-			all = append(all, anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: fmt.Sprintf(
-				"%s did not recover: it had served before, and from %s on no fault was active and all nodes were running, but in the next %s it answered none of %d requests; example error: %s. If the system needs longer, raise --recovery-timeout.",
-				node, sentence.Seconds(e.Time-e.Took), sentence.Seconds(e.Took), requests.tried, sentence.OneLine(requests.example))})
+// recoveryOf checks the requests of a run, for which the harness has recorded the given wait.
+func recoveryOf(run *history.Run, wait history.Event) *recovery {
+	r := &recovery{run: run, wait: wait, since: run.Healed()}
+	if r.waited() {
+		r.since = wait.Time - wait.Took
+	} else if !unansweredSince(run, r.since) {
+		return r
+	}
+	end := history.Never
+	for _, restart := range eventsOf(run, history.Restart) { // which may cure a node
+		end = restart.Time - restart.Took
+	}
+	down := crashed(run)
+	nodes := xslices.Filter(xslices.Distinct(slices.Concat(run.Members(history.Never), wait.Nodes)), func(node string) bool { return !down[node] })
+	ledger := service.LedgerOf(run, end)
+	lapses := ledger.Lapses(nodes, r.since)
+	r.checkCluster(lapses)
+	if r.total {
+		return r
+	}
+	var silent []string
+	for _, node := range nodes {
+		status := ledger.Status(service.Scope{Node: node, Group: service.Any}, r.since)
+		if wait.Mode == "" && status.State != service.Served && !r.checkNode(node, status) {
+			silent = append(silent, node)
 		}
 	}
-	return all
+	if len(silent) > 0 {
+		r.gaps = slices.Insert(r.gaps, 0, plural.And(silent)+" served no requests"+r.when()+r.why()+".")
+	}
+	for _, lapse := range xslices.Filter(lapses, service.Lapse.IsPartOfNode) {
+		r.checkGroup(lapse)
+	}
+	if r.waited() { // The final reads would hide that the other kinds were still being asked for.
+		for _, lapse := range service.LedgerOf(run, wait.Time).Lapses(xslices.Filter(nodes, r.awaited), r.since) {
+			r.checkKind(lapse)
+		}
+	}
+	return r
 }
 
-// stuck returns the requests to a node of an Unserved event, if the node had served before and
-// nothing excuses its silence. A node that refuses requests promptly may do so by design, as may any
-// node of a system in which only one served before the faults.
-func stuck(run *history.Run, e history.Event, node string) *tally {
-	var requests tally
-	var late, refused bool // in the second half of the wait
-	for o := range run.History.Each() {
-		if o.Node != node || kvop.IsLocal(o.Kind) {
-			continue
-		}
-		requests.add(o, e.Time-e.Took, o.Answered() || corrupt.Marked(o))
-		if o.Complete >= e.Time-e.Took/2 {
-			late = true
-			refused = refused || serving.ReplyTo(o, run.Manifest.Timeout) == serving.Refused && reachedNode(e, o)
+func (r *recovery) waited() bool { return r.wait.Type == history.Unserved }
+
+func (r *recovery) awaited(node string) bool { return slices.Contains(r.wait.Nodes, node) }
+
+// excused reports whether a node, or the whole cluster if that is "", had a reason not to serve.
+func (r *recovery) excused(node string) bool {
+	return r.wait.Reason != "" || damagedBy(r.run, node, r.wait.Time)
+}
+
+func (r *recovery) violate(format string, args ...any) {
+	advice := raiseRecovery
+	for _, node := range r.wait.Nodes {
+		if listening, probed := r.wait.Listening[node]; probed && !listening && r.run.Manifest.Timeouts.Recovery == 0 {
+			advice = " A port of " + node + " was closed; if it needs longer to start, raise --start-timeout."
 		}
 	}
+	r.violations = append(r.violations, anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: r.wait.Time, Sentence: fmt.Sprintf(format, args...) + "." + advice})
+}
+
+func (r *recovery) when() string {
+	if faultless(r.run) {
+		return fmt.Sprintf(" for %s starting at %s", sentence.Seconds(r.wait.Took), sentence.Seconds(r.since))
+	}
+	return fmt.Sprintf(" in the %s after the faults were healed", sentence.Seconds(r.wait.Took))
+}
+
+func (r *recovery) why() string {
+	return ", " + cmp.Or(sentence.OneLine(r.wait.Reason), "although all nodes were running and all links were up")
+}
+
+// checkCluster checks the reads and the updates that no node has served. If none ever did, the run is vacuous instead,
+// because the fault may be the client's. Locks that are only refused may be held.
+func (r *recovery) checkCluster(lapses []service.Lapse) {
+	var groups []string
+	tried, example := 0, ""
+	for _, l := range slices.Backward(lapses) {
+		switch {
+		case l.Node != "" || l.Kind != "" || !l.ServedBefore || !r.waited():
+		case !r.excused("") && !l.Declined:
+			groups, tried, example = append(groups, string(l.Group)), tried+l.Failures, cmp.Or(example, l.Last.Error)
+		case l.Failures > 0 && !r.usesLocks():
+			r.gaps = append(r.gaps, fmt.Sprintf("No %s was acknowledged%s (%d attempted)%s.", l.Group, r.when(), l.Failures, r.why()))
+		}
+	}
+	r.total = len(groups) > 0
+	what := fmt.Sprintf("no %s was acknowledged (%d attempted)", strings.Join(groups, " or "), tried)
+	if example != "" {
+		what += "; example error: " + sentence.OneLine(example)
+	}
+	if len(r.wait.Nodes) > 0 {
+		what += fmt.Sprintf("; %s served no requests", plural.And(r.wait.Nodes))
+	}
+	since, took := sentence.Seconds(r.since), sentence.Seconds(r.wait.Took)
+	if r.total && faultless(r.run) {
+		r.violate("The cluster stopped serving requests: no fault was injected, all nodes were running and all links were up, but for %s starting at %s %s", took, since, what)
+	} else if r.total {
+		r.violate("The cluster did not recover: by %s all faults were healed, all nodes were running and all links were up, but in the next %s %s", since, took, what)
+	}
+}
+
+// late returns when the second half of the wait began.
+func (r *recovery) late() time.Duration { return r.wait.Time - r.wait.Took/2 }
+
+// usesLocks reports whether clients still held locks late in the wait, so that none could be granted.
+func (r *recovery) usesLocks() bool {
+	return slices.ContainsFunc(r.run.History.Operations, func(o history.Operation) bool {
+		return o.Kind == history.Use && o.Outcome == history.OK && o.Invoke >= r.late()
+	})
+}
+
+// checkNode checks a node that has served nothing, and returns false if that leaves a doubt. A node that refuses requests
+// promptly may do so by design, as may any node of a system in which only one served before the faults.
+func (r *recovery) checkNode(node string, s service.Status) (decided bool) {
+	if !r.waited() && s.Failures >= minUnanswered && !r.run.Manifest.LeaderOnly { // The load had ended, and the final reads failed.
+		r.gaps = append(r.gaps, fmt.Sprintf("%s served no requests after %s (%d attempted).", node, sentence.Seconds(r.since), s.Failures))
+	}
+	if !r.awaited(node) {
+		return true
+	}
+	// Only for a run without a probe, as from an earlier release, is the error's text the evidence.
+	listening, probed := r.wait.Listening[node]
+	reached := listening || !probed && !strings.Contains(strings.ToLower(s.Refusal.Error), "connection refused")
 	const fewest = 2 // one request may fail on an old connection
-	if !requests.none() || requests.tried < fewest || !late || refused || e.Reason != "" || damagedBy(run, node, e.Time) || leaderOnlyAdvice(run) != "" {
-		return nil
+	proven := s.ServedBefore && s.Failures >= fewest && s.Last.To >= r.late()
+	if !proven || reached && s.Refusal.To >= r.late() || r.excused(node) || leaderOnlyAdvice(r.run) != "" {
+		return false
 	}
-	return &requests
+	r.violate("%s did not recover: it had served before, and from %s on no fault was active and all nodes were running, but in the next %s it answered none of %d requests; example error: %s",
+		node, sentence.Seconds(r.since), sentence.Seconds(r.wait.Took), s.Failures, sentence.OneLine(s.Last.Error))
+	return true
 }
 
-// reachedNode reports whether the node of a failed operation accepted connections. The harness probes
-// that. Only for a run without a probe, as from an earlier release, is the error's text the evidence.
-func reachedNode(unserved history.Event, o *history.Operation) bool {
-	if listening, probed := unserved.Listening[o.Node]; probed {
-		return listening
-	}
-	return !strings.Contains(strings.ToLower(o.Error), "connection refused")
-}
-
-// Unrecovered reports whether reads or updates still failed on every node when the harness stopped
-// waiting. The time until each node answered something is then no recovery time.
-func Unrecovered(run *history.Run) bool {
-	e, _ := lastUnserved(run)
-	return e.Detail != "" || len(noRecovery(run)) > 0
-}
-
-// A tally counts operations of one sort.
-type tally struct {
-	before       int    // acknowledged before the healing
-	tried, acked int    // since then
-	example      string // the last to be invoked
-	at           time.Duration
-}
-
-func (t *tally) add(o *history.Operation, since time.Duration, acked bool) {
-	switch {
-	case o.Invoke >= since && acked:
-		t.acked++
-	case acked:
-		t.before++
-	}
-	if o.Invoke < since {
+// checkGroup checks a node that has served only reads or only updates.
+func (r *recovery) checkGroup(l service.Lapse) {
+	if r.wait.Detail != "" || l.Failures < minUnanswered || !r.awaited(l.Node) && l.Group == service.Updates { // the final reads are a wait of their own
 		return
 	}
-	t.tried++
-	if o.Error != "" && o.Invoke >= t.at {
-		t.example, t.at = o.Error, o.Invoke
+	text := fmt.Sprintf("answered none of %d %ss after %s, although it served other requests; example error: %s",
+		l.Failures, l.Group, sentence.Seconds(r.since), sentence.OneLine(l.Last.Error))
+	mayBeRole := l.Last.Reply == serving.Refused && !l.NeverDemoted
+	if !r.awaited(l.Node) || !l.ServedBefore || mayBeRole || r.excused(l.Node) {
+		r.gaps = append(r.gaps, fmt.Sprintf("%s %s.", l.Node, text))
+		return
+	}
+	if l.NeverDemoted {
+		text += "; all nodes like it had accepted updates, so it is no demoted primary"
+	}
+	r.violate("%s did not recover in %s without faults: it %s", l.Node, sentence.Seconds(r.wait.Took), text)
+}
+
+// checkKind checks one kind of request, or one driver, that has kept failing.
+func (r *recovery) checkKind(l service.Lapse) {
+	if l.Kind == "" || l.State != service.NotServed {
+		return
+	}
+	if text := describeKind(l, r.when()); !l.ServedBefore || r.excused(l.Node) {
+		r.gaps = append(r.gaps, text+r.why()+".")
+	} else {
+		r.violate("%s", text)
 	}
 }
 
-func (t *tally) none() bool { return t.before > 0 && t.acked == 0 }
+// describeKind returns a sentence without its period. When begins with a space.
+func describeKind(l service.Lapse, when string) string {
+	who, problem := cmp.Or(l.Node, "The system"), sentence.OneLine(l.Last.Error)
+	if l.Group == service.Runs {
+		return fmt.Sprintf("%s did not recover: the driver %q, which must also work on what a failed run has left behind, failed %s in a row%s, the last with %s",
+			who, l.Kind, sentence.Several(l.Failures, "time"), when, problem)
+	}
+	return fmt.Sprintf("%s did not recover: it had served %q requests before and still served others, but %d of them failed and none succeeded%s; example error: %s",
+		who, l.Kind, l.Failures, when, problem)
+}
+
+// checkHealth checks a node that was not up at the end of the wait.
+func (r *recovery) checkHealth() {
+	text := fmt.Sprintf("%s was up before the faults, but not%s: %s", plural.And(r.wait.Nodes), r.when(), sentence.OneLine(r.wait.Detail))
+	if r.excused("") {
+		r.gaps = append(r.gaps, text+r.why()+".")
+	} else {
+		r.violate("%s", text)
+	}
+}
+
+func unansweredSince(run *history.Run, since time.Duration) bool {
+	for o := range run.History.Each() {
+		if o.Invoke >= since && !o.Answered() {
+			return true
+		}
+	}
+	return false
+}
 
 // faultless: the trial had no nemesis.
 func faultless(run *history.Run) bool { return run.Manifest.Nemesis == "none" }
 
-func lastUnserved(run *history.Run) (history.Event, bool) {
+// lastUnserved returns the last wait of the given mode that was in vain.
+func lastUnserved(run *history.Run, mode string) (history.Event, bool) {
 	for _, e := range slices.Backward(run.Events) {
-		if e.Type == history.Unserved {
+		if e.Type == history.Unserved && e.Mode == mode {
 			return e, true
 		}
 	}
 	return history.Event{}, false
 }
 
-// unserved says which nodes did not serve again, though they had not crashed, and
-// whether no read or no update was acknowledged. That is no violation where something
-// excuses it, or locks were only refused: they may be held.
-func unserved(run *history.Run) (gaps []string) {
-	_, gaps = lapses(run)
-	e, found := lastUnserved(run)
-	if !found {
-		return append(gaps, askedInVain(run)...)
+// driversWait returns the wait for a run's drivers, if it was in vain. Releases up to 0.6.0 recorded only its attempts.
+func driversWait(run *history.Run) history.Event {
+	if wait, found := lastUnserved(run, driverrun.WaitMode); found {
+		return wait
 	}
-	healed := e.Time - e.Took
-	served := crashed(run)
-	var reads, updates tally
-	for o := range run.History.Each() {
-		if o.Invoke >= healed && o.Answered() && o.Kind != kv.Events {
-			served[o.Node] = true
-		}
-		m := run.Manifest.Kinds.OfOperation(o)
-		if m.Reads {
-			reads.add(o, healed, o.Outcome == history.OK)
-		}
-		used := o.Kind == history.Use && o.Outcome == history.OK && o.Invoke >= e.Time-e.Took/2
-		if used || m.Updates { // locks are not granted while others use them, for long
-			updates.add(o, healed, used || m.Changed(o) || m.Granted(o))
-		}
+	wait := history.Event{Mode: driverrun.WaitMode}
+	_, runs := driverrun.Separate(run)
+	attempts := xslices.Filter(runs, func(d driverrun.Run) bool { return d.Purpose == driverrun.Recovery })
+	if len(attempts) > 0 && !slices.ContainsFunc(attempts, driverrun.Run.Succeeded) && run.PhaseBegins(history.Done) != history.Never {
+		end := attempts[len(attempts)-1].Complete
+		wait.Type, wait.Time, wait.Took = history.Unserved, end, end-attempts[0].Invoke
 	}
-	why := ", although all nodes were running and all links were up"
-	if e.Reason != "" {
-		why = ", " + sentence.OneLine(e.Reason)
-	}
-	when := fmt.Sprintf(" in the %s after the faults were healed", sentence.Seconds(e.Took))
-	if faultless(run) {
-		when = fmt.Sprintf(" for %s starting at %s", sentence.Seconds(e.Took), sentence.Seconds(healed))
-	}
-	missing := slices.DeleteFunc(slices.Clone(e.Nodes), func(node string) bool { return served[node] || stuck(run, e, node) != nil })
-	if len(missing) > 0 {
-		gaps = append(gaps, plural.And(missing)+" served no requests"+when+why+".")
-	}
-	for _, lack := range []struct {
-		of   tally
-		what string
-	}{{reads, "read"}, {updates, "update"}} {
-		if lack.of.none() && lack.of.tried > 0 {
-			gaps = append(gaps, fmt.Sprintf("No %s was acknowledged%s (%d attempted)%s.", lack.what, when, lack.of.tried, why))
-		}
-	}
-	return gaps
+	return wait
 }
 
 // crashed are the nodes that ended by themselves, of which another violation tells, or which may
@@ -220,36 +269,13 @@ func crashed(run *history.Run) map[string]bool {
 	return nodes
 }
 
-// askedInVain says which nodes were asked again and again after the healing and never
-// answered. A load that goes on shows that by itself; one that has ended leaves it to
-// the final operations.
-func askedInVain(run *history.Run) (gaps []string) {
-	const again = 3
-	if run.Manifest.LeaderOnly {
-		return nil
-	}
-	healed, tried, settled := run.Healed(), map[string]int{}, crashed(run)
-	for o := range run.History.Each() {
-		if o.Invoke >= healed && !kvop.IsLocal(o.Kind) {
-			tried[o.Node]++
-			settled[o.Node] = settled[o.Node] || o.Answered()
-		}
-	}
-	for _, node := range run.Members(history.Never) {
-		if tried[node] >= again && !settled[node] {
-			gaps = append(gaps, fmt.Sprintf("%s served no requests after %s (%d attempted).", node, sentence.Seconds(healed), tried[node]))
-		}
-	}
-	return gaps
-}
-
 // NotAwaited returns why a run that replays a few operations does not show that the nodes serve again, or "" if it
 // does. Such a run does not wait for them.
 func NotAwaited(run *history.Run) string {
 	if !run.Manifest.Replayed {
 		return ""
 	}
-	if gaps := askedInVain(run); len(gaps) > 0 {
+	if gaps := recoveryOf(run, history.Event{}).gaps; len(gaps) > 0 {
 		return gaps[0]
 	}
 	healed := run.Healed()

@@ -12,15 +12,48 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
-// Violations are what a trial shows besides one order of its operations: that nodes
-// ended by themselves, that logs have lines that they must not have, that the cluster
-// did not serve again.
-func Violations(run *history.Run) []anomaly.Violation {
+// Findings are what a trial shows besides one order of its operations.
+type Findings struct {
+	// Violations say that nodes ended by themselves, that logs have forbidden lines, or that the cluster did not serve again.
+	Violations []anomaly.Violation
+	Gaps       Gaps
+	// Uncovered counts the acknowledged updates that nothing read back.
+	Uncovered int
+	// Unrecovered means that reads or updates still failed on every node when the harness stopped waiting.
+	Unrecovered bool
+}
+
+// Check returns the findings of a trial, which may have clients, drivers or both.
+func Check(whole *history.Run) (f Findings) {
+	run, _ := driverrun.Separate(whole)
+	wait, _ := lastUnserved(run, "")
+	loads, paced := []*recovery{recoveryOf(run, wait)}, run
+	if run.Manifest.Drivers != "" {
+		runs, _ := driverrun.AsRequests(whole)
+		loads = append(loads, recoveryOf(runs, driversWait(runs)))
+		if run.Manifest.Drivers == history.DrivenAlone {
+			paced = runs
+		}
+	}
+	for _, r := range loads {
+		r.checkOutages()
+	}
+	for _, e := range eventsOf(run, history.Unserved) {
+		if e.Mode == service.HealthMode {
+			loads = append(loads, &recovery{run: run, wait: e, since: e.Time - e.Took})
+			loads[len(loads)-1].checkHealth()
+		}
+	}
 	outages, _ := EveryNodeAnswers(run)
-	long, _ := longOutages(run)
-	return slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(run), outages, long, noRecovery(run), stuckNodes(run), readBack(run))
+	unrecovered := xslices.FlatMap(loads, func(r *recovery) []anomaly.Violation { return r.violations })
+	f.Violations = slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(paced), outages, unrecovered, readBack(run))
+	f.Gaps, f.Uncovered = gapsOf(run, loads)
+	f.Unrecovered = wait.Detail != "" || loads[0].total
+	return f
 }
 
 // Gaps are sentences on what a trial did not observe: what became of the acknowledged updates, and whether the nodes
@@ -32,8 +65,8 @@ func (g Gaps) All() []string { return xslices.Distinct(slices.Concat(g.Data, g.S
 
 func cutShort(text string) Gaps { return Gaps{Data: []string{text}, Service: []string{text}} }
 
-// GapsOf returns a trial's gaps, and the number of acknowledged updates that nothing read back.
-func GapsOf(run *history.Run) (gaps Gaps, uncoveredUpdates int) {
+// gapsOf returns a trial's gaps, and the number of acknowledged updates that nothing read back.
+func gapsOf(run *history.Run, loads []*recovery) (gaps Gaps, uncoveredUpdates int) {
 	if run.PhaseBegins(history.Done) == history.Never {
 		return cutShort("The trial stopped before its final reads finished, so lost writes could go undetected. Run it again."), 0
 	}
@@ -46,15 +79,14 @@ func GapsOf(run *history.Run) (gaps Gaps, uncoveredUpdates int) {
 				sentence.OneLine(e.Detail), sentence.OneLine(e.Reason), (run.PhaseBegins(history.Done) - e.Time).Seconds())}}, 0
 		}
 	}
-	if run.Manifest.Replayed || len(noRecovery(run)) > 0 { // which says that nothing could be read
+	if run.Manifest.Replayed || loads[0].total { // which says that nothing could be read
 		return Gaps{}, 0
 	}
 	gap, count := uncovered(run)
 	if gap != "" {
 		gaps.Data = []string{gap}
 	}
-	_, failingKeys := longOutages(run)
-	gaps.Service = append(unserved(run), failingKeys...)
+	gaps.Service = xslices.FlatMap(loads, func(r *recovery) []string { return r.gaps })
 	first := &gaps.Data
 	if gap == "" {
 		first = &gaps.Service

@@ -32,6 +32,7 @@ func Untested(run *history.Run, s statistics.Statistics, counter *counts.Counter
 			caveats = append(caveats, counts.Caveat{Text: neverSucceeded, Feature: string(kind) + " at " + strings.Join(nodes, " and ")})
 		}
 	}
+	caveats = append(caveats, unobserved(run)...)
 	if idleDuringFaults(run) {
 		caveats = append(caveats, counts.Caveat{Text: "no operation succeeded while a fault was active"})
 	}

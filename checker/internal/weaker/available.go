@@ -1,6 +1,7 @@
 package weaker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -9,7 +10,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
@@ -23,8 +27,14 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 	case j.Model == "lock" || j.Model == "mutex":
 		return Finding{Inapplicable: "a lock that is not granted may be held"}
 	}
-	b := outageBound{run: j.Run, record: service.Of(j.Run), bound: g}
+	b := outageBound{run: j.Run, record: service.Of(j.Run).WithKinds(), bound: g}
 	claim := j.Policy.Available()
+	if _, load := driverrun.AsRequests(j.Run); j.Model == driverrun.Workload && !load.Pinned {
+		if !load.Quick {
+			return Finding{Unexercised: "outages are measured only by a client, or by a repeated load that takes at most 3 s"}
+		}
+		claim = "" // It may need all nodes.
+	}
 	if claim == history.OnEveryNode {
 		for _, node := range b.record.Nodes() {
 			b.check([]string{node}, calm.OfNode(j.Run, node))
@@ -33,9 +43,11 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 		b.check(b.record.Nodes(), calm.Needed(j.Run, claim))
 	}
 	b.Unexercised = "the needed nodes were never up and connected for longer than the bound, with requests being sent"
-	b.Detail = "the smallest bound that the run kept is " + sentence.Seconds(b.longest.Length())
+	b.Detail = "the smallest bound that the run kept is " + sentence.Seconds(b.longest)
 	if b.Violation != nil {
-		b.Violation.Sentence += " The smallest bound that the run kept is " + sentence.Seconds(b.longest.Length()) + "."
+		b.Violation.Sentence += " The smallest bound that the run kept is " + sentence.Seconds(b.longest) + "."
+	} else if o := b.excused; o.Length() > 0 {
+		b.Detail = fmt.Sprintf("%s for %s from %s, which is excused because %s", b.excusedWhat, sentence.Seconds(o.Length()), sentence.Seconds(o.From), o.Excuse)
 	}
 	if claim != "" && !b.underFault && b.Holds() && len(j.Run.Nodes()) > 2 {
 		b.Caveat = counts.Caveat{Text: "no absence of a node outlasted the bound", Feature: g.Text}
@@ -46,11 +58,13 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 // An outageBound collects the finding for "unavailable for at most".
 type outageBound struct {
 	Finding
-	run        *history.Run
-	record     *service.Record
-	bound      guarantee.Guarantee
-	longest    service.Outage
-	underFault bool // whether a fault has tested the bound
+	run         *history.Run
+	record      *service.Record
+	bound       guarantee.Guarantee
+	longest     time.Duration  // of the outages that count
+	excused     service.Outage // the longest one that exceeds the bound, whether it counts or not
+	excusedWhat string
+	underFault  bool // whether a fault has tested the bound
 }
 
 // check adds the outages of a group of nodes, which serves while any of them does.
@@ -70,17 +84,24 @@ func (b *outageBound) check(nodes []string, windows []calm.Window) {
 			b.underFault = b.underFault || w.Faulty && span.Length() > b.bound.Time
 		}
 		for _, outage := range b.record.Outages(nodes, w.Span) {
-			if outage.Overload {
-				continue
-			}
-			if outage.Length() > b.longest.Length() {
-				b.longest = outage
-			}
+			b.longest = max(b.longest, outage.Length())
 			if outage.Certain > b.bound.Time {
 				b.refute(b.violation(nodes, outage))
 			}
 		}
 	}
+	if all := b.record.Outages(nodes, load); len(all) > 0 && all[0].Length() > max(b.bound.Time, b.excused.Length()) {
+		b.excused, b.excusedWhat = all[0], describeOutage(nodes, all[0])
+		reasons := xslices.Filter(append(calm.Allowances(b.run, all[0].Span), all[0].Excuse), func(reason string) bool { return reason != "" })
+		b.excused.Excuse = cmp.Or(plural.And(reasons), "its ends are too uncertain")
+	}
+}
+
+func describeOutage(nodes []string, outage service.Outage) string {
+	if len(nodes) == 1 && outage.Key == "" {
+		return fmt.Sprintf("%s served no %s", nodes[0], outage.What())
+	}
+	return outage.String()
 }
 
 func (b *outageBound) outlastedByRecovery() bool {
@@ -92,10 +113,7 @@ func (b *outageBound) outlastedByRecovery() bool {
 }
 
 func (b *outageBound) violation(nodes []string, outage service.Outage) *anomaly.Violation {
-	what := outage.String()
-	if len(nodes) == 1 && outage.Key == "" {
-		what = fmt.Sprintf("%s served no %s", nodes[0], outage.Class)
-	}
+	what := describeOutage(nodes, outage)
 	faults := sentence.Faults(b.run, sentence.Span(outage.Span))
 	return &anomaly.Violation{Anomaly: brokenName(b.bound), Key: outage.Key, Time: outage.To, Circumstances: faults, Sentence: fmt.Sprintf(
 		"%s for %s from %s, although the needed nodes were up and connected%s.", what, sentence.Seconds(outage.Length()), sentence.Seconds(outage.From), faults)}

@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
@@ -51,12 +52,18 @@ type Trial struct {
 	Corrupt bool
 }
 
+// NeedsClient is why the runs of drivers do not test a promise about data.
+const NeedsClient = "promises about data are checked only for a client, or in a history that the load writes"
+
 // Check returns a finding for each of the policy's guarantees. It does not change the run.
 func Check(ctx context.Context, t Trial) []Finding {
 	j := newJudge(t)
 	return xslices.Map(t.Policy.Guarantees(), func(g guarantee.Guarantee) Finding {
 		if _, err := guarantee.Parse(g.Text); err != nil {
 			return Finding{Undecided: err.Error()}
+		}
+		if t.Model == driverrun.Workload && g.Needs&guarantee.LongFault == 0 {
+			return Finding{Unexercised: NeedsClient}
 		}
 		if refusal := g.Refusal(t.Model); refusal != "" {
 			return Finding{Inapplicable: refusal}

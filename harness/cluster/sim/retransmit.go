@@ -257,3 +257,22 @@ func (c *conn) dropFrom(matches func(packet) bool) (dropped bool) {
 	}
 	return dropped
 }
+
+// LongestBackoff returns how long it takes until every open connection has sent again what healed faults have lost, or
+// has found out that its peer is gone.
+func (s *simulation) LongestBackoff() (longest time.Duration) {
+	for _, l := range s.network.links {
+		for _, c := range l.ends() {
+			c.mu.Lock()
+			blocked := c.over == nil && (c.unacked != never || c.other.forgotten())
+			if next := c.ownEvent(); blocked && next != never && c.out.passes() && c.other.out.passes() {
+				longest = max(longest, time.Duration(next-now()))
+			}
+			if c.over == nil && c.departs != never {
+				longest = max(longest, time.Duration(c.departs-now()))
+			}
+			c.mu.Unlock()
+		}
+	}
+	return longest
+}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
@@ -24,22 +25,27 @@ var (
 	errInterrupted = errors.New("was stopped")
 )
 
-// call runs a driver once. It records the run if the trial has begun.
-func (r *Runner) call(ctx context.Context, d *drivers.Driver, purpose driverrun.Purpose) driverrun.Run {
-	nodes, out := r.Serving(), newOutput(r.Tally)
-	turn := int(r.turn.Load())
+// call runs a driver once at a node. It records the run if the trial has begun.
+func (r *Runner) call(ctx context.Context, d *drivers.Driver, purpose driverrun.Purpose, node cluster.Node) driverrun.Run {
+	out := newOutput(r.Tally)
 	call := drivers.Call{
-		Cluster: r.Cluster, Nodes: nodes, Node: nodes[turn%len(nodes)], Seed: r.Seed, Number: int(r.runs.Add(1)), Dir: r.dir, Logs: r.logs(), Output: out,
+		Cluster: r.Cluster, Nodes: r.Serving(), Node: node, Seed: r.Seed, Number: int(r.runs.Add(1)), Dir: r.dir, Logs: r.logs(), Output: out,
 	}
-	run := driverrun.Run{Input: driverrun.Input{Purpose: purpose, Number: call.Number, Checks: d.Checks, Records: d.History != nil, Model: d.Model}}
+	run := driverrun.Run{Input: driverrun.Input{Purpose: purpose, Number: call.Number, Checks: d.Checks, Records: d.History != nil, Model: d.Model, Traits: r.Traits}}
 	run.Operation = history.Operation{Kind: history.DriverRun, Key: d.Name, Input: history.JSON(run.Input)}
 	if !d.Contained {
-		run.Node = call.Node
+		run.Node = node
 	}
+	end := r.use(node)
 	complete := r.invoke(&run.Operation)
 	err := r.execute(ctx, d, call)
 	if err == nil && d.History != nil {
 		err = r.saveHistory(ctx, d, call)
+	} else if d.History != nil && endedByItself(err) { // It may have failed because of what its history shows.
+		run.Recorded = r.saveHistory(ctx, d, call) == nil
+	}
+	if d.Contained && r.plan.Load != nil {
+		run.ServedBy = node
 	}
 	if err == nil && slices.Contains(r.plan.Expected, d.Name) {
 		_, _ = out.Write([]byte(assertion(d.Name, true))) // It never fails.
@@ -48,8 +54,8 @@ func (r *Runner) call(ctx context.Context, d *drivers.Driver, purpose driverrun.
 	r.conclude(&run, d, err, text)
 	complete()
 
-	if err != nil { // The next run tries another node, as a client with a list of addresses would.
-		r.turn.CompareAndSwap(int64(turn), int64(turn+1))
+	end(err == nil)
+	if err != nil {
 		r.unsuccessful.Add(1)
 	} else {
 		r.succeeded.Add(1)
@@ -76,6 +82,7 @@ func (r *Runner) invoke(o *history.Operation) (complete func()) {
 	return func() {
 		lane.Complete(o)
 		r.lanes <- lane
+		r.Ledger.Observe(o, nil, 0)
 		if r.recording.Completed != nil {
 			r.recording.Completed(o)
 		}
@@ -138,15 +145,27 @@ func (e unreadHistory) Error() string {
 	return "ended, but its history could not be read: " + e.error.Error()
 }
 
+// endedByItself reports whether the error is a driver's own result.
+func endedByItself(err error) bool {
+	return !isInterruption(err) && !errors.Is(err, errTimedOut) && !errors.As(err, new(drivers.NotStarted))
+}
+
+func isInterruption(err error) bool {
+	return errors.Is(err, errInterrupted) || errors.As(err, new(drivers.Interrupted))
+}
+
 // conclude sets the outcome of a run that has ended with err, and has printed the text.
 func (r *Runner) conclude(run *driverrun.Run, d *drivers.Driver, err error, text string) {
-	unknown := errors.Is(err, errInterrupted) || errors.Is(err, errTimedOut) && !d.MustEnd ||
-		errors.As(err, new(drivers.Interrupted)) || errors.As(err, new(unreadHistory))
+	run.Interrupted = isInterruption(err)
+	unknown := run.Interrupted || errors.Is(err, errTimedOut) && !d.MustEnd || errors.As(err, new(unreadHistory))
+	if run.Interrupted || run.Recorded {
+		run.Operation.Output = history.JSON(run.Output)
+	}
 	if err == nil {
 		run.Outcome = history.OK
 		return
 	}
-	run.Output = driverrun.Output{Failure: r.Secrets.Mask(err.Error()), Lines: lastLines(r.Secrets.Mask(text))}
+	run.Failure, run.Lines = r.Secrets.Mask(err.Error()), lastLines(r.Secrets.Mask(text))
 	switch {
 	case errors.As(err, new(drivers.NotStarted)):
 		run.Outcome, run.Error = history.Fail, run.Problem()

@@ -17,6 +17,8 @@ const (
 	maxLog = 1 << 20
 	// maxViolationLogs limits those of all runs whose failure is a violation, and maxOtherLogs those of the rest.
 	maxViolationLogs, maxOtherLogs = 16 << 20, 64 << 20
+	// blockSize is the least that a log counts for, which limits the number of files.
+	blockSize = 4 << 10
 	// A failure is recorded with at most so many lines of its output, each of a limited length.
 	shownLines, shownBytes = 10, 200
 )
@@ -85,14 +87,14 @@ func (r *Runner) saveLog(run driverrun.Run, text string, shortened bool) error {
 	if run.Failed() {
 		spent, limit = &b.violations, maxViolationLogs
 	}
-	fits := *spent+len(text) <= limit || run.Purpose == driverrun.Check
+	fits := text == "" || *spent+len(text) <= limit || run.Purpose == driverrun.Check
 	if shortened || !fits {
 		b.incomplete++
 	}
 	if text == "" || !fits {
 		return nil
 	}
-	*spent += len(text)
+	*spent += max(len(text), blockSize)
 	return os.WriteFile(filepath.Join(r.logs(), run.LogName()), []byte(r.Secrets.Mask(text)), 0o666)
 }
 

@@ -4,28 +4,32 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/assertions"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 const (
-	// quickLoad is the longest first run of a load that is followed by a second one.
-	quickLoad = 10 * time.Second
-	// frequentLoad is the longest one of a load by which faults are paced.
-	frequentLoad = 3 * time.Second
-	// startPatience is how long the first load is repeated, because nodes may listen before they serve.
-	startPatience = 10 * time.Second
+	// shortLoad is the longest first run of a load that is followed by a second one.
+	shortLoad = 10 * time.Second
+	// quickLoad is the longest run of a load that shows when the system serves.
+	quickLoad = 3 * time.Second
 )
 
 // Prepare runs the drivers that come before the trial. Their failure is no finding, because there have been no faults.
 func (r *Runner) Prepare(ctx context.Context) error {
 	if first := r.plan.First; first != nil {
-		if run := r.call(ctx, first, driverrun.Load); !run.Succeeded() {
+		if run := r.call(ctx, first, driverrun.Load, r.home()); !run.Succeeded() {
 			return failedWithoutFaults(first.Name, run)
 		}
 	}
@@ -34,31 +38,47 @@ func (r *Runner) Prepare(ctx context.Context) error {
 		return nil
 	}
 	r.Logf("trying the load without faults …")
-	before, began := r.clientPackets(ctx), time.Now()
-	run := r.call(ctx, load, driverrun.Load)
-	for tried, first := 1, began; !run.Succeeded(); tried++ {
-		starting := !load.Checks && run.Outcome == history.Info && time.Since(first) < startPatience
+	before, began := r.Traffic(ctx), time.Now()
+	run := r.call(ctx, load, driverrun.Load, r.home())
+	for tried := 1; !run.Succeeded(); tried++ { // Nodes may listen before they serve.
+		starting := !load.Checks && run.Outcome == history.Info && time.Since(began) < r.StartTimeout
 		seeking := r.LeaderOnly && tried < len(r.Serving())
-		if !starting && !seeking || !concurrently.Sleep(ctx, retryPause) {
-			break
+		if !starting && !seeking || !concurrently.Sleep(ctx, service.Pause(retryPause, time.Since(began))) {
+			return failedWithoutFaults("the load", run)
 		}
-		began = time.Now()
-		run = r.call(ctx, load, driverrun.Load)
+		if tried == len(r.Serving())+1 {
+			r.Logf("repeating the load for up to %v (--start-timeout): %s", r.StartTimeout, run.Problem())
+		}
+		run = r.call(ctx, load, driverrun.Load, r.home())
 	}
-	if !run.Succeeded() {
-		return failedWithoutFaults("the load", run)
-	}
-	if !load.Contained && before >= 0 && !r.hasConnected(ctx, before) {
+	if before != nil && !r.hasConnected(ctx, before) {
 		return errors.New("the load succeeded without connecting to any node, so a trial would test nothing; make it use the address that it is given")
 	}
-	r.frequent = time.Since(began) <= frequentLoad
-	if time.Since(began) > quickLoad {
+	first := r.addresses.took
+	if first > shortLoad {
 		return nil
 	}
-	if run := r.call(ctx, load, driverrun.Load); !run.Succeeded() {
+	before = r.Traffic(ctx)
+	if run := r.call(ctx, load, driverrun.Load, r.home()); !run.Succeeded() {
 		return fmt.Errorf("a load is repeated, so it must work on what it has left behind; %w", failedWithoutFaults("its second run", run))
 	}
+	r.Quick = min(first, r.addresses.took) <= quickLoad
+	if r.Quick && !load.Checks {
+		r.Pinned = slices.Equal(r.Traffic(ctx).Since(before), []cluster.Node{r.home()})
+		r.Everywhere = !r.LeaderOnly && r.worksElsewhere(ctx, r.hurried(*load, 0))
+	}
 	return nil
+}
+
+// worksElsewhere reports whether the load works at all other nodes too. Neither a failure nor an assertion counts there.
+func (r *Runner) worksElsewhere(ctx context.Context, load *drivers.Driver) bool {
+	tally := r.Tally
+	r.Tally = assertions.NewTally(nil, r.Secrets)
+	defer func() { r.Tally = tally }()
+	fails := func(node cluster.Node) bool {
+		return node != r.home() && !r.call(ctx, load, driverrun.Load, node).Succeeded()
+	}
+	return len(r.Serving()) > 1 && !slices.ContainsFunc(r.Serving(), fails)
 }
 
 func failedWithoutFaults(what string, run driverrun.Run) error {
@@ -70,31 +90,39 @@ func failedWithoutFaults(what string, run driverrun.Run) error {
 }
 
 // hasConnected reports whether the count of the clients' packets has changed. A proxy may count them a moment late.
-func (r *Runner) hasConnected(ctx context.Context, before int64) bool {
+func (r *Runner) hasConnected(ctx context.Context, before Traffic) bool {
 	const attempts = 10
 	for range attempts {
-		if r.clientPackets(ctx) != before || !concurrently.Sleep(ctx, retryPause) {
+		if !maps.Equal(r.Traffic(ctx), before) || !concurrently.Sleep(ctx, retryPause) {
 			return true
 		}
 	}
 	return false
 }
 
-// clientPackets counts the traffic between the clients and the nodes, or returns -1 if the world cannot.
-func (r *Runner) clientPackets(ctx context.Context) int64 {
+// Traffic counts the packets between the clients and each node.
+type Traffic map[cluster.Node]int64
+
+// Since returns the nodes whose counts have changed.
+func (t Traffic) Since(before Traffic) []cluster.Node {
+	return xslices.Filter(slices.Sorted(maps.Keys(t)), func(node cluster.Node) bool { return t[node] != before[node] })
+}
+
+// Traffic returns the counts so far, or nil unless there is a repeated load whose packets the world can count.
+func (r *Runner) Traffic(ctx context.Context) Traffic {
 	metered, ok := cluster.As[cluster.Metered](r.Cluster)
-	if !ok {
-		return -1
+	if !ok || r.plan.Load == nil || r.plan.Load.Contained {
+		return nil
 	}
 	activity, err := metered.Activity(ctx)
-	total, counted := int64(0), false
+	counts := Traffic{}
 	for link, usage := range activity.Links {
-		if link.OfClients() {
-			total, counted = total+usage.Total, true
+		if link.From == cluster.Clients {
+			counts[link.To] += usage.Total
 		}
 	}
-	if err != nil || !counted {
-		return -1
+	if err != nil || len(counts) == 0 {
+		return nil
 	}
-	return total
+	return counts
 }

@@ -21,13 +21,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 const (
-	// maxRuns limits the runs before the end of the faults.
-	maxRuns = 10_000
 	// A driver starts at least minGap after the one before it. One that has failed is repeated after retryPause.
 	minGap, retryPause = 10 * time.Millisecond, 200 * time.Millisecond
 	// anytimePause separates the runs of the drivers that run beside all others.
@@ -48,7 +48,11 @@ type Config struct {
 	Rate float64
 	// LeaderOnly means that a load may fail at all nodes but one.
 	LeaderOnly bool
-	Logf       func(format string, args ...any)
+	// StartTimeout limits the wait for a first load to succeed, and Recovery is the length of the recovery phase.
+	StartTimeout, Recovery time.Duration
+	// Bound is the claimed limit on outages, or 0.
+	Bound time.Duration
+	Logf  func(format string, args ...any)
 }
 
 // A Recording is where runs are recorded once the trial has begun.
@@ -60,16 +64,20 @@ type Recording struct {
 	Completed func(*history.Operation)
 }
 
-// A Runner runs the drivers of one trial. Its methods are called in the order New, Prepare, Start, Healed, Finish and Close.
+// A Runner runs the drivers of one trial. Its methods are called in the order New, Prepare, Start, Healed, Drain, Retry,
+// Check and Close.
 type Runner struct {
 	Config
+	driverrun.Traits
+	Ledger *service.Ledger
+
 	plan                    drivers.Plan
 	dir                     string // which the drivers share
 	budget                  logBudget
 	runs                    atomic.Int64
 	succeeded, unsuccessful atomic.Int64
-	frequent                bool         // see ShowsService
-	turn                    atomic.Int64 // selects the node of the next run
+	addresses               addresses
+	healedAt                atomic.Int64 // a time.Duration
 
 	recording *Recording
 	lanes     chan *history.Lane // that are not in use
@@ -78,6 +86,7 @@ type Runner struct {
 	stop      func()        // starts no further runs
 	kill      func()
 	running   sync.WaitGroup
+	announce  sync.Once              // the wait for recovery
 	unended   atomic.Pointer[string] // describes a run that did not end by itself
 }
 
@@ -85,7 +94,8 @@ type Runner struct {
 func New(ctx context.Context, source drivers.Source, c Config) (_ *Runner, err error) {
 	r := &Runner{
 		Config: c, lanes: make(chan *history.Lane, drivers.MaxParallel+2), healed: make(chan struct{}), ended: make(chan struct{}),
-		stop: func() {}, kill: func() {},
+		stop: func() {}, kill: func() {}, Ledger: service.NewLedger(c.LeaderOnly),
+		addresses: addresses{running: map[cluster.Node]int{}, ended: map[cluster.Node]time.Time{}},
 	}
 	r.plan, err = guard.Call(ctx, c.Guard, "the target's drivers", func(ctx context.Context) (drivers.Plan, error) { return source(ctx, c.Cluster, c.Random) })
 	if err != nil {
@@ -129,7 +139,7 @@ func (r *Runner) Start(ctx context.Context, recording Recording) {
 	}
 	if len(r.plan.Anytime) > 0 {
 		r.running.Go(func() {
-			for concurrently.Sleep(starting, anytimePause) && r.runs.Load() < maxRuns {
+			for concurrently.Sleep(starting, anytimePause) {
 				r.load(ctx, &r.plan.Anytime[anytime.IntN(len(r.plan.Anytime))])
 			}
 		})
@@ -140,7 +150,7 @@ func (r *Runner) Start(ctx context.Context, recording Recording) {
 func (r *Runner) repeat(ctx, starting context.Context, all []drivers.Driver, parallel int) {
 	slots := make(chan struct{}, max(r.plan.Width, 1))
 	gap := max(minGap, time.Duration(float64(time.Second)/r.Rate))
-	for r.runs.Load() < maxRuns {
+	for {
 		chosen, needed := r.Random.IntN(len(all)), 1
 		if chosen >= parallel {
 			needed = cap(slots)
@@ -168,15 +178,18 @@ func (r *Runner) repeat(ctx, starting context.Context, all []drivers.Driver, par
 
 // load runs a driver before the end of the faults.
 func (r *Runner) load(ctx context.Context, d *drivers.Driver) driverrun.Run {
-	run := r.call(ctx, d, driverrun.Load)
+	if r.Bound > 0 && r.Quick && !d.Checks && len(r.Serving()) > 1 { // Only another node can show whether a hang is an outage.
+		d = r.hurried(*d, r.Bound/time.Duration(len(r.Serving())))
+	}
+	run := r.call(ctx, d, driverrun.Load, r.next())
 	if run.Outcome == history.Info && r.plan.Load == nil { // A repeated load has a later run that succeeds.
 		r.unended.CompareAndSwap(nil, new(fmt.Sprintf("%s did not finish (%s)", d.Name, run.Error)))
 	}
 	return run
 }
 
-// ShowsService reports whether the load ends so often that its outcomes show when the system serves.
-func (r *Runner) ShowsService() bool { return r.frequent }
+// Health returns the plan's health check of a node, or nil.
+func (r *Runner) Health(node cluster.Node) func(context.Context) error { return r.plan.Health[node] }
 
 // Describe counts the runs so far. It may be called at any time.
 func (r *Runner) Describe() string {
@@ -188,10 +201,13 @@ func (r *Runner) Describe() string {
 func (r *Runner) Ended() <-chan struct{} { return r.ended }
 
 // Healed tells the runner that the faults are over.
-func (r *Runner) Healed() { close(r.healed) }
+func (r *Runner) Healed(now time.Duration) {
+	r.healedAt.Store(int64(now))
+	close(r.healed)
+}
 
-// Finish ends the load, waits at most for the timeout until the system has recovered, and runs the check.
-func (r *Runner) Finish(ctx context.Context, recoveryTimeout time.Duration) {
+// Drain starts no more runs, and waits for those that have begun.
+func (r *Runner) Drain(ctx context.Context) {
 	r.stop()
 	if r.plan.Interrupts {
 		r.kill()
@@ -203,53 +219,54 @@ func (r *Runner) Finish(ctx context.Context, recoveryTimeout time.Duration) {
 	})
 	r.running.Wait()
 	stopReporting()
+}
 
+// Retry runs the drivers whose recovery is in question once more, one at a time. A load is tried at those of the nodes
+// that have yet to serve it, and last at the node of the check.
+func (r *Runner) Retry(ctx context.Context, nodes []cluster.Node) {
+	succeeds := func(d *drivers.Driver, node cluster.Node) bool {
+		run := r.call(ctx, d, driverrun.Recovery, node)
+		if !run.Succeeded() {
+			r.announce.Do(func() { r.Logf("waiting for the system to recover: %s", run.Problem()) })
+			concurrently.Sleep(ctx, service.Pause(retryPause, run.Invoke-time.Duration(r.healedAt.Load())))
+		}
+		return run.Succeeded()
+	}
+	for _, d := range slices.Concat(r.plan.Parallel, r.plan.Serial, r.plan.Anytime) {
+		if r.Ledger.Status(service.Scope{Group: service.Runs, Kind: history.Kind(d.Name)}, 0).Failures > 0 {
+			succeeds(&d, r.home())
+		}
+	}
+	if r.plan.Load == nil {
+		return
+	}
+	failed := xslices.Count(r.unvisited(nodes), func(node cluster.Node) bool { return !succeeds(r.plan.Load, node) })
+	for range len(r.Serving()) - failed {
+		if succeeds(r.plan.Load, r.home()) {
+			return
+		}
+	}
+}
+
+// Check runs the plan's check, or records why it cannot. Unrecovered is nil if the drivers work again. The last command
+// of a suite runs in any case, because it may be what tests recovery.
+func (r *Runner) Check(ctx context.Context, unrecovered error) {
 	var obstacle error
 	if unended := r.unended.Load(); unended != nil && !r.plan.Interrupts {
 		obstacle = errors.New(*unended)
-	} else {
-		obstacle = r.awaitRecovery(ctx, recoveryTimeout)
+	} else if r.plan.Load != nil {
+		obstacle = unrecovered
 	}
 	switch {
 	case r.plan.Check == nil || ctx.Err() != nil:
 	case obstacle == nil:
-		r.call(ctx, r.plan.Check, driverrun.Check)
+		concurrently.Sleep(ctx, r.untilReplicated())
+		r.call(ctx, r.plan.Check, driverrun.Check, r.home())
 	default:
 		o := history.Operation{Kind: history.DriverRun, Key: r.plan.Check.Name, Input: history.JSON(driverrun.Input{Purpose: driverrun.Check, Checks: true})}
 		complete := r.invoke(&o)
 		o.Outcome, o.Error = history.Fail, "was left out, because "+obstacle.Error()
 		complete()
-	}
-}
-
-// awaitRecovery repeats the load, or the plan's own test, until it succeeds.
-func (r *Runner) awaitRecovery(ctx context.Context, timeout time.Duration) error {
-	try := r.plan.Recovered
-	if r.plan.Load != nil {
-		try = func(ctx context.Context) error {
-			if run := r.call(ctx, r.plan.Load, driverrun.Recovery); !run.Succeeded() {
-				return errors.New(run.Problem())
-			}
-			return nil
-		}
-	}
-	if try == nil {
-		return nil
-	}
-	// Each node gets an attempt, even if those before it have used up the time.
-	began, attempts := time.Now(), len(r.Serving())
-	for attempt := 1; ; attempt++ {
-		err := try(ctx)
-		if err == nil {
-			return nil
-		}
-		if attempt == 2 {
-			r.Logf("waiting up to %v for the system to recover: %v", timeout.Round(time.Second), err)
-		}
-		pause := max(retryPause, time.Since(began)/10)
-		if attempt >= attempts && time.Since(began) >= timeout || !concurrently.Sleep(ctx, pause) {
-			return fmt.Errorf("the system did not recover: %w", err)
-		}
 	}
 }
 

@@ -1,33 +1,23 @@
 package final
 
 import (
-	"cmp"
 	"context"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
-	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
-// AwaitService repeats each worker's first final read until all restarted nodes answer. It returns
-// what still fails when ctx ends, or why waiting is of no use.
-func (f Reads) AwaitService(ctx context.Context, restarted time.Duration) (failure, excuse string) {
-	firstRead := func(worker int) load.Generator { return once(f.Generator(worker)) }
-	for {
-		f.Load.Reconnect()
-		f.Load.FinalRound(ctx, firstRead, false, 0)
-		switch reached := f.Load.Recovery(restarted); {
-		case len(reached.Down) > 0: // the crash is recorded
-			return "", "a node did not start again"
-		case len(reached.Unserved)+len(reached.Lacks) == 0:
-			return "", ""
-		case !concurrently.Sleep(ctx, MinPause):
-			return cmp.Or(recovery.Describe(history.Event{Nodes: reached.Unserved}), "no read was acknowledged") + "; example error: " + f.Load.Counts().Example, ""
-		}
-	}
+// ReadOnce issues each worker's first final read on a new connection, after a pause and outside the history.
+func (f Reads) ReadOnce(ctx context.Context, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, f.Limits.AtMost(min(timeout, f.Limits.Final), limits.ForCheck))
+	defer cancel()
+	concurrently.Sleep(ctx, MinPause)
+	f.Load.Reconnect()
+	f.Load.FinalRound(ctx, func(worker int) load.Generator { return once(f.Generator(worker)) }, false, 0)
 }
 
 // AwaitSame gives restarted nodes some time to apply their logs, and returns the last round of reads.

@@ -57,7 +57,7 @@ func (c *call) run() bool {
 	} else {
 		s.lane.Invoke(&c.operation)
 	}
-	s.lately.open.Store(true)
+	s.calling.Store(true)
 	session, asked := s.session, c.operation // copied, because another goroutine may take over the seat
 	asked.Key = s.load.KeyPrefix + asked.Key
 	watch := time.AfterFunc(c.timeout+guard.Grace, c.abandon)

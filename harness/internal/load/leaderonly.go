@@ -78,7 +78,7 @@ func (s *leaderSearch) leaves(o *history.Operation, meaning history.Meaning, tim
 func (s *seat) seekLeader(last *history.Operation) {
 	l := s.load
 	s.closeFormer()
-	if !l.LeaderOnly || s.observes() || !s.search.leaves(last, l.Kinds().OfOperation(last), l.Calibration.Timeout(), l.Situation.faulty()) {
+	if !l.LeaderOnly || s.observes() || !s.search.leaves(last, l.Kinds().OfOperation(last), l.Calibration.Timeout(), l.Situation.Faulty()) {
 		return
 	}
 	nodes := xslices.Filter(l.Serving(), func(node cluster.Node) bool { return node == s.node || !l.Situation.separates(s.home, node) })

@@ -71,8 +71,11 @@ type Load struct {
 	Generators []Generator
 	// Observe, if not nil, receives every completed operation. The caller sets it before Start.
 	Observe func(*history.Operation)
+	// Beside, if not nil, is closed when another load has ended. Until then, this one is not done unless it is stopped.
+	Beside <-chan struct{}
 	// Describe, if not nil, replaces the counts of operations in a line of progress.
 	Describe      func() string
+	Ledger        *service.Ledger
 	Situation     Situation
 	LatestUpdates persistence.Sample
 
@@ -80,7 +83,6 @@ type Load struct {
 	slots      int // the number of nodes that served at the start
 	counts     counts
 	waiting    waiters
-	replies    replies
 	keys       failingKeys
 	routes     routes
 	settling   *settle.Tracker
@@ -98,7 +100,7 @@ type Load struct {
 
 // New returns a load with one worker for each of the sessions, which may be nil.
 func New(c Config, sessions []*Session) *Load {
-	l := &Load{Config: c, settling: settle.NewTracker(c.Kinds(), !c.LeaderOnly)}
+	l := &Load{Config: c, Ledger: service.NewLedger(c.LeaderOnly), settling: settle.NewTracker(c.Kinds(), !c.LeaderOnly)}
 	l.keys.tracker, l.slots = service.NewKeys(c.Kinds()), len(l.Serving())
 	if c.TCPBackoff {
 		l.Situation.backoff = backoff.NewTracker(c.Members.Cluster.Nodes())
@@ -124,7 +126,7 @@ func (l *Load) Serving() []cluster.Node { return l.Members.Serving() }
 // Note records an event and updates the Situation.
 func (l *Load) Note(event history.Event) {
 	if event.Phase == history.Faults {
-		l.replies.endWarmUp(l.Roles)
+		l.Ledger.EndWarmUp(l.Roles)
 	}
 	if event.Case != "" {
 		l.Calibration.Share()
@@ -144,6 +146,12 @@ func (l *Load) Start(ctx context.Context) {
 	go func() {
 		defer close(done)
 		l.run(ctx, l.seats, func(worker int) Generator { return l.Generators[worker] }, 1, 0)
+		if l.Beside != nil {
+			select {
+			case <-l.Beside:
+			case <-ctx.Done():
+			}
+		}
 	}()
 }
 
@@ -220,7 +228,7 @@ func (l *Load) Finished() bool {
 // Pending returns the number of operations that are waiting for their answers.
 func (l *Load) Pending() (count int64) {
 	for _, s := range l.seats {
-		if s.lately.open.Load() {
+		if s.calling.Load() {
 			count++
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
@@ -34,10 +36,11 @@ type seat struct {
 	processes  atomic.Int64 // how many it has had after its first
 	session    *Session     // nil if no client is open
 	previous   *history.Operation
-	search     leaderSearch // used if only the leader serves
-	former     *Session     // at the node that the search has just left
-	lately     services
-	unanswered int // how many operations in a row got no answer
+	search     leaderSearch  // used if only the leader serves
+	former     *Session      // at the node that the search has just left
+	calling    atomic.Bool   // whether an operation waits for its answer
+	answered   time.Duration // when the last one that got an answer was invoked
+	unanswered int           // how many operations in a row got no answer
 }
 
 func (s *seat) observes() bool { return s.index >= len(s.load.ownSeats()) }
@@ -150,7 +153,7 @@ func (s *seat) outOfPatience(r *Round) bool {
 	if r.patience <= 0 || s.load.LeaderOnly {
 		return false
 	}
-	since := max(r.arrived, time.Duration(s.lately.all.answered.Load()))
+	since := max(r.arrived, s.answered)
 	return s.load.Recorder.Now()-since > r.patience || s.load.Members.State(s.node) != cluster.Running
 }
 
@@ -206,10 +209,12 @@ func (s *seat) complete(operation *history.Operation) {
 		s.unanswered = 0
 		s.load.Focus.Resumed(operation.Complete, operation.Server())
 	}
-	s.lately.open.Store(false)
+	s.calling.Store(false)
 	kinds := s.load.Kinds()
-	s.lately.note(operation, kinds)
-	s.load.replies.observe(operation, kinds, s.load.Calibration.Timeout())
+	if operation.Answered() && !kvop.IsLocal(operation.Kind) || corrupt.Marked(operation) {
+		s.answered = operation.Invoke
+	}
+	s.load.Ledger.Observe(operation, kinds, s.load.Calibration.Timeout())
 	if kinds.OfOperation(operation).Changed(operation) {
 		s.load.LatestUpdates.Add(operation)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
+	"github.com/rashomon-io/rashomon/internal/record/effects"
 )
 
 // A Situation is the current phase and the state of the faults. Its methods may be called concurrently.
@@ -18,6 +19,7 @@ type Situation struct {
 
 	healed    time.Duration            // when the last fault was healed
 	restarted map[string]time.Duration // when a fault last restarted each node
+	damaged   []string                 // the nodes whose files a fault has damaged
 	backoff   *backoff.Tracker
 }
 
@@ -30,6 +32,9 @@ func (s *Situation) Note(event history.Event, now time.Duration) {
 		s.healed = now
 	}
 	s.noteRestarts(event, now)
+	if event.Type == history.Inject && effects.Of(event.Of()).Damages {
+		s.damaged = append(s.damaged, event.Nodes...)
+	}
 	switch {
 	case event.Type == history.PhaseBegins:
 		s.phase = event.Phase
@@ -55,8 +60,8 @@ func (s *Situation) TCPResumed() (at, afterHealing time.Duration) {
 	return s.backoff.Resumed(), max(s.backoff.Resumed()-s.healed, 0)
 }
 
-// faulty reports whether a fault is active.
-func (s *Situation) faulty() bool {
+// Faulty reports whether a fault is active.
+func (s *Situation) Faulty() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.faults) > 0
@@ -67,7 +72,7 @@ func (s *Situation) noteRestarts(event history.Event, now time.Duration) {
 	heals := func(fault history.Event) bool { return fault.Fault == event.Fault && restarts(fault) }
 	injected := event.Type == history.Inject && restarts(event)
 	healed := event.Type == history.Heal && (event.Fault == 0 || slices.ContainsFunc(s.faults, heals))
-	if !injected && !healed {
+	if !injected && !healed && event.Type != history.Restart {
 		return
 	}
 	if s.restarted == nil {
@@ -83,6 +88,13 @@ func (s *Situation) Restarted(node string) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.restarted[node]
+}
+
+// Damaged reports whether the node may refuse to run, because of what a fault has done to its files.
+func (s *Situation) Damaged(node string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Contains(s.damaged, node)
 }
 
 // describe returns the phase, and the active faults in a few words each.

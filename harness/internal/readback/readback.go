@@ -134,15 +134,16 @@ func (c Check) restart(ctx context.Context, repeatable bool) history.Event {
 	if c.Limits.Requested.Recovery == 0 && !c.Limits.Virtual { // a real node may need long to start
 		limit = c.Limits.AtMost(max(limit, c.Limits.Start), limits.ForFinalReads)
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	acting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	began := c.Load.Recorder.Now()
-	killed := concurrently.Each(nodes, func(node cluster.Node) error { return c.Cluster.Kill(ctx, node) })
-	if err := cmp.Or(killed, concurrently.Each(nodes, func(node cluster.Node) error { return c.Cluster.Start(ctx, node) })); err != nil {
+	killed := concurrently.Each(nodes, func(node cluster.Node) error { return c.Cluster.Kill(acting, node) })
+	if err := cmp.Or(killed, concurrently.Each(nodes, func(node cluster.Node) error { return c.Cluster.Start(acting, node) })); err != nil {
 		c.Logf("%v", err)
 		event.Reason = "the nodes could not be restarted"
 	} else if repeatable {
-		event.Detail, event.Reason = c.AwaitService(ctx, began)
+		c.Load.Situation.Note(history.Event{Type: history.Restart, Nodes: nodes}, began)
+		event.Detail, event.Reason = c.Recovery.AwaitRestart(ctx, began, limit, func() { c.ReadOnce(ctx, limit) })
 	}
 	event.Time = c.Load.Recorder.Now()
 	event.Took = event.Time - began

@@ -8,12 +8,15 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
@@ -44,7 +47,7 @@ func (w *Waiter) awaitProgress(ctx context.Context, quorum []cluster.Node, heale
 	timeout := w.Timeout()
 	since := healed + min(quorumHold, timeout/2)
 	for announced := false; ; {
-		missing = w.Load.Unacknowledged(quorum, since)
+		missing = w.unacknowledged(quorum, since)
 		if len(missing) == 0 {
 			return nil, nil
 		}
@@ -55,7 +58,8 @@ func (w *Waiter) awaitProgress(ctx context.Context, quorum []cluster.Node, heale
 		}
 		waited := w.Load.Recorder.Now() - healed
 		if waited >= timeout {
-			if starting := w.stillStarting(ctx, quorum); len(starting) > 0 {
+			others := xslices.Filter(w.Load.Members.Nodes(), func(node cluster.Node) bool { return !slices.Contains(quorum, node) })
+			if _, starting := w.Nodes.down(ctx, quorum, others); len(starting) > 0 {
 				return nil, fmt.Errorf("%s had no open port within %s", strings.Join(starting, " "), w.Limits.Describe("Recovery", timeout))
 			}
 			return missing, nil
@@ -72,6 +76,22 @@ func (w *Waiter) awaitProgress(ctx context.Context, quorum []cluster.Node, heale
 			return nil, errors.New("the workload had no more operations")
 		}
 	}
+}
+
+// unacknowledged returns the groups of requests that were issued, and that no node of the quorum has served since the
+// given time. If the workload has neither reads nor updates, any answer counts.
+func (w *Waiter) unacknowledged(quorum []cluster.Node, since time.Duration) (missing []string) {
+	for _, group := range []service.Group{service.Updates, service.Reads, service.Any} {
+		needed := w.Ledger.Status(service.Scope{Group: group}, 0).Issued
+		if group == service.Any {
+			needed = len(missing) == 0
+		}
+		serves := func(node cluster.Node) bool { return w.Ledger.Served(service.Scope{Node: node, Group: group}, since) }
+		if needed && !slices.ContainsFunc(quorum, serves) {
+			missing = append(missing, string(group))
+		}
+	}
+	return missing
 }
 
 // logSizes returns the sizes of the members' logs by path, if they show elections.

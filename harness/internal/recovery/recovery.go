@@ -4,7 +4,9 @@ package recovery
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,21 +18,26 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
 // A Waiter follows the recovery of one trial's cluster.
 type Waiter struct {
 	Load    *load.Load
+	Ledger  *service.Ledger // of the clients, or of the drivers if there are no clients
+	Nodes   *Nodes
 	Limits  limits.Limits
 	Timeout func() time.Duration // the recovery timeout
-	Ports   []string             // the nodes' named ports
 	Logs    logwatch.Dir
 	Elected *regexp.Regexp // matches a log line about an election; nil if there is none
 	Logf    func(format string, args ...any)
 
 	unserved atomic.Bool
+	reported []cluster.Node // as not being up
 }
 
 // Failed reports whether the cluster has failed to serve in time.
@@ -46,92 +53,210 @@ const (
 	relapseWindow = time.Second
 	// keyWaitLoad is the share of the rate while the harness waits only for some keys.
 	keyWaitLoad = 0.1
+	// requestPatience is how long the workload may take to send a node both a read and an update.
+	requestPatience = 2 * time.Second
+	poll            = 10 * time.Millisecond
 )
 
-// Await waits, within the recovery timeout, until every node has served an operation that was invoked after the
-// healing, an update and a read have been acknowledged if the workload has them, and no key keeps failing. It records
-// what is still missing then. It does not wait for a node that is down, because nothing brings that back. The default
-// timeout begins when the restarted nodes listen, for which they have the start timeout.
-func (w *Waiter) Await(ctx context.Context, healed time.Duration) {
-	poll := time.NewTicker(10 * time.Millisecond)
-	defer poll.Stop()
-	defer w.Load.Throttle(1)
-	healed = w.lastRelapse(healed)
-	deadline, probed, outOfTime := healed+w.Timeout(), healed, false
-	var reached load.Recovery
-	var starting []cluster.Node
-	var keysFail bool
-	for {
-		now := w.Load.Recorder.Now()
-		reached, keysFail = w.Load.FullRecovery(healed), w.Load.KeysFail()
-		if !reached.Waits && !keysFail {
-			starting = nil
-			break
+// A shortfall says how far the cluster is from having recovered.
+type shortfall struct {
+	waits bool           // for something that may still be served
+	wide  bool           // for more than single keys or kinds of requests
+	fails bool           // something was asked for in vain
+	nodes []cluster.Node // that were asked in vain
+	lacks []string       // the groups of requests that no node has served
+
+	// These are set by await.
+	down      map[cluster.Node]error // the running nodes that are not up
+	starting  []cluster.Node         // those of them that have not been since a restart
+	outOfTime bool
+}
+
+// shortfallOf sums up lapses since the given time.
+func (w *Waiter) shortfallOf(lapses []service.Lapse, since time.Duration) (s shortfall) {
+	mayBeAsked := w.Load.Recorder.Now()-since < requestPatience+w.Load.Calibration.Timeout()
+	for _, lapse := range lapses {
+		fails := lapse.State == service.NotServed || lapse.Group == service.Any && w.Load.Awaits(lapse.Node)
+		if lapse.IsPartOfNode() && !fails && !mayBeAsked {
+			continue
 		}
-		if reached.Waits {
-			w.Load.Calibration.BackOff(now - healed)
-		} else {
-			w.Load.Calibration.BackOff(0)
-			w.Load.Throttle(keyWaitLoad)
+		s.waits, s.wide, s.fails = true, s.wide || lapse.Kind == "", s.fails || fails
+		if fails && lapse.Node != "" {
+			s.nodes = xslices.Distinct(append(s.nodes, lapse.Node))
+		} else if fails && lapse.Kind == "" {
+			s.lacks = append(s.lacks, string(lapse.Group))
 		}
-		if now >= min(deadline, probed+startingProbe) {
-			probed, starting = now, w.stillStarting(ctx, reached.Unserved)
-			if len(starting) > 0 && w.Limits.Requested.Recovery == 0 {
-				deadline = now + w.Timeout()
-				if now >= healed+w.Limits.Start {
-					break
-				}
+	}
+	return s
+}
+
+// lapses returns those of the running nodes that have clients.
+func (w *Waiter) lapses(since time.Duration) []service.Lapse {
+	return w.Ledger.Lapses(xslices.Filter(w.Load.Homes(), w.Nodes.runs), since)
+}
+
+// basics is the shortfall of a cluster in which each node only has to serve something.
+func (w *Waiter) basics(since time.Duration) shortfall {
+	return w.shortfallOf(slices.DeleteFunc(w.lapses(since), func(l service.Lapse) bool { return l.Kind != "" || l.IsPartOfNode() }), since)
+}
+
+// await is the one wait for recovery. It calls observe, which returns false to give up, until nothing is missing and all
+// nodes are up, or until the timeout. The default timeout begins when the restarted nodes are up, for which they have the
+// start timeout. It does not wait for a node that has exited, because nothing brings that back.
+func (w *Waiter) await(ctx context.Context, since, timeout time.Duration, observe func() (shortfall, bool)) (_ shortfall, ok bool) {
+	for deadline, probed := since+timeout, since; ; {
+		now, pause := w.Load.Recorder.Now(), poll
+		s, goesOn := observe()
+		s.outOfTime = now < deadline && !w.Limits.Fits(poll, limits.ForFinalReads)
+		if !s.waits || now >= min(deadline, probed+startingProbe) {
+			probed = now
+			s.down, s.starting = w.Nodes.down(ctx, s.nodes, w.reported)
+		}
+		if len(s.starting) > 0 && w.Limits.Requested.Recovery == 0 {
+			deadline = max(deadline, now+w.Timeout())
+			if now >= since+max(w.Limits.Start, timeout) {
+				deadline = now
 			}
 		}
-		if outOfTime = now < deadline && w.Limits.AtMost(time.Second, limits.ForFinalReads) <= 0; now >= deadline || outOfTime {
-			break
+		if !s.waits && len(s.down) == 0 || now >= deadline || s.outOfTime {
+			return s, ctx.Err() == nil
 		}
-		select {
-		case <-poll.C:
-		case <-w.Load.Done(): // the workload has no more operations
-			return
-		case <-ctx.Done():
-			return
+		if !s.waits {
+			pause = max(listening.Probe, service.Pause(0, now-since))
+		}
+		if !goesOn || !concurrently.Sleep(ctx, pause) {
+			return s, false
 		}
 	}
-	took := w.Load.Recorder.Now() - healed
-	if ctx.Err() != nil || len(reached.Unserved)+len(reached.Lacks) == 0 && !keysFail {
-		return
+}
+
+// Await waits until the cluster has recovered for its running clients, and records what is still missing then.
+func (w *Waiter) Await(ctx context.Context, healed time.Duration) {
+	defer w.Load.Throttle(1)
+	healed = w.lastRelapse(healed)
+	var narrowed time.Duration // how long the wait was wide
+	s, ok := w.await(ctx, healed, w.Timeout(), func() (shortfall, bool) {
+		s, waited := w.shortfallOf(w.lapses(healed), healed), w.Load.Recorder.Now()-healed
+		keysFail := w.Load.KeysFail()
+		s.waits, s.fails = s.waits || keysFail, s.fails || keysFail
+		if s.wide {
+			narrowed = waited
+			w.Load.Calibration.BackOff(waited)
+		} else if s.waits { // Backing off would make the awaited requests too rare.
+			w.Load.Calibration.BackOff(0)
+			if keysFail || waited > narrowed+startingProbe {
+				w.Load.Throttle(keyWaitLoad)
+			}
+			if !keysFail {
+				w.Load.Calibration.Relax(waited)
+			}
+		}
+		return s, !w.Load.Finished()
+	})
+	if stopped := w.Nodes.stopped(); ok {
+		s.nodes, s.fails = append(s.nodes, stopped...), s.fails || len(stopped) > 0
+		w.record(ctx, s, healed, "")
 	}
-	excuses := reached.Down
+}
+
+// AwaitDrivers is like Await for drivers, which try calls once more at the given nodes. It returns an error if they still fail.
+func (w *Waiter) AwaitDrivers(ctx context.Context, ledger *service.Ledger, healed time.Duration, try func([]cluster.Node)) error {
+	s, ok := w.await(ctx, healed, w.Load.Recorder.Now()-healed+w.Timeout(), func() (shortfall, bool) {
+		nodes := xslices.Filter(w.Load.Serving(), w.Nodes.mustServe)
+		try(nodes)
+		return w.shortfallOf(ledger.Lapses(nodes, healed), healed), true
+	})
+	if ok {
+		w.record(ctx, s, healed, driverrun.WaitMode)
+	}
+	if s.fails {
+		return errors.New("the system did not recover")
+	}
+	return nil
+}
+
+// AwaitRestart is like Await after the nodes were restarted for the final reads, some of which read issues. It returns what
+// still fails, or why the wait shows nothing.
+func (w *Waiter) AwaitRestart(ctx context.Context, restarted, timeout time.Duration, read func()) (failure, excuse string) {
+	s, ok := w.await(ctx, restarted, timeout, func() (shortfall, bool) {
+		read()
+		s := w.basics(restarted)
+		s.waits = s.fails // No update is asked for.
+		return s, len(w.Nodes.stopped()) == 0
+	})
 	switch {
-	case outOfTime:
-		excuses = append([]string{"because " + limits.ErrOutOfTime.Error()}, excuses...)
-	case len(starting) > 0:
-		limit := w.Limits.Describe("Start", w.Limits.Start)
-		if w.Limits.Requested.Recovery > 0 {
-			limit = w.Limits.Describe("Recovery", w.Limits.Requested.Recovery)
+	case !ok || len(w.Nodes.stopped()) > 0: // the crash is recorded
+		return "", "a node did not start again"
+	case s.fails:
+		return cmp.Or(Describe(history.Event{Nodes: s.nodes}), "no read was acknowledged") + "; example error: " + w.Load.Counts().Example, ""
+	}
+	w.record(ctx, s, restarted, "")
+	return "", ""
+}
+
+// record adds an Unserved event for the requests that still fail, and one for each other node that is not up.
+func (w *Waiter) record(ctx context.Context, s shortfall, since time.Duration, mode string) {
+	now := w.Load.Recorder.Now()
+	add := func(event history.Event) {
+		event.Type, event.Time, event.Took, event.Reason = history.Unserved, now, now-since, w.excuse(s)
+		if event.Reason == "" && len(event.Nodes) > 0 {
+			event.Listening = listening.OfUnserved(ctx, w.Load.Members, event.Nodes, w.Nodes.Ports)
 		}
-		excuses = append(excuses, fmt.Sprintf("because %s may still be starting: no port was open within %s", strings.Join(starting, " "), limit))
-	case len(reached.Lacks) == 0 && slices.ContainsFunc(reached.Unserved, w.Load.Members.MayExit):
+		w.Fail()
+		w.Load.Recorder.Event(event)
+		w.Logf("%.1f s into the recovery phase, %s", event.Took.Seconds(), cmp.Or(Describe(event), "some requests are still not served"))
+	}
+	// A timeout that suits the requests need not suit the start of a node that they can do without.
+	mayStillStart := s.outOfTime || w.Limits.Requested.Recovery > 0
+	for _, node := range slices.Sorted(maps.Keys(s.down)) {
+		w.reported = append(w.reported, node)
+		if w.Nodes.owesHealth(node) && !slices.Contains(s.nodes, node) && (!mayStillStart || !errors.Is(s.down[node], errClosed)) {
+			add(history.Event{Mode: service.HealthMode, Nodes: []cluster.Node{node}, Detail: w.Load.Secrets.Mask(s.down[node].Error())})
+		}
+	}
+	event := history.Event{Mode: mode, Nodes: xslices.Filter(w.Load.Members.Nodes(), func(node cluster.Node) bool { return slices.Contains(s.nodes, node) })}
+	if len(s.lacks) > 0 {
+		event.Detail = "no " + strings.Join(s.lacks, " and no ") + " was acknowledged"
+	}
+	if s.fails {
+		add(event)
+	}
+}
+
+// excuse returns why the system may not be to blame for a shortfall, or "".
+func (w *Waiter) excuse(s shortfall) string {
+	excuses := xslices.Map(w.Nodes.stopped(), func(node cluster.Node) string {
+		if state := w.Load.Members.State(node); state != cluster.Exited {
+			return fmt.Sprintf("%s is %s", node, state)
+		}
+		return node + " has exited"
+	})
+	untested := xslices.Filter(slices.Sorted(maps.Keys(s.down)), func(node cluster.Node) bool {
+		return w.Nodes.Topology.IsDependency(node) || w.Load.Situation.Damaged(node)
+	})
+	switch limit := w.Limits.Requested.Recovery; {
+	case s.outOfTime:
+		excuses = append([]string{"because " + limits.ErrOutOfTime.Error()}, excuses...)
+	case len(s.starting) > 0 && limit > 0:
+		excuses = append(excuses, fmt.Sprintf("because %s may still be starting: it was not up within %s", strings.Join(s.starting, " "), w.Limits.Describe("Recovery", limit)))
+	case len(untested) > 0:
+		excuses = append(excuses, fmt.Sprintf("while %s, a dependency or a node with damaged files, was not up", untested[0]))
+	case len(s.lacks) == 0 && slices.ContainsFunc(s.nodes, w.Load.Members.MayExit):
 		excuses = append(excuses, "while a membership change had not finished")
 	}
-	event := history.Event{Type: history.Unserved, Nodes: reached.Unserved, Took: took, Reason: strings.Join(excuses, ", ")}
-	if len(reached.Lacks) > 0 {
-		event.Detail = "no " + strings.Join(reached.Lacks, " and no ") + " was acknowledged"
-	}
-	if event.Reason+event.Detail == "" && len(event.Nodes) > 0 {
-		event.Time = healed + took // the probes take time
-		event.Listening = listening.OfUnserved(ctx, w.Load.Members, event.Nodes, w.Ports)
-	}
-	w.Fail()
-	w.Load.Recorder.Event(event)
-	w.Logf("%.1f s into the recovery phase, %s", took.Seconds(), cmp.Or(Describe(event), "some keys are still not served"))
+	return strings.Join(excuses, ", ")
+}
+
+// lately returns the time since which a working cluster has served every node's clients.
+func (w *Waiter) lately() time.Duration {
+	return w.Load.Recorder.Now() - max(relapseWindow, 2*w.Load.Calibration.Timeout())
 }
 
 // lastRelapse returns the time from which the cluster must serve. That is the healing, unless the cluster has served
 // since then and stopped again.
 func (w *Waiter) lastRelapse(healed time.Duration) time.Duration {
-	lately := w.Load.Recorder.Now() - max(relapseWindow, 2*w.Load.Calibration.Timeout())
-	if lately <= healed || w.Load.FullRecovery(healed).Waits {
-		return healed
-	}
-	if now := w.Load.FullRecovery(lately); now.Waits && len(now.Unserved)+len(now.Lacks) > 0 {
+	lately := w.lately()
+	if lately > healed && !w.shortfallOf(w.lapses(healed), healed).wide && w.shortfallOf(w.lapses(lately), lately).fails {
 		return lately
 	}
 	return healed

@@ -2,47 +2,141 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/listening"
-	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
-// stillStarting returns those of the nodes that a fault has restarted and that do not listen on any
-// of their ports yet.
-func (w *Waiter) stillStarting(ctx context.Context, nodes []cluster.Node) []cluster.Node {
-	return slices.DeleteFunc(slices.Clone(nodes), func(node cluster.Node) bool {
-		if w.Load.Situation.Restarted(node) == 0 || w.Load.Members.State(node) != cluster.Running {
-			return true
-		}
-		return listening.OnAny(ctx, w.Load.Members, node, w.Ports)
-	})
+// healthTimeout limits one health check.
+const healthTimeout = 30 * time.Second
+
+var errClosed = errors.New("it accepts no connections")
+
+// Nodes knows whether the nodes are up. A node with a health check is up when that passes. Any other is up when it
+// listens or, if it never had a port, when it runs.
+type Nodes struct {
+	Load     *load.Load
+	Topology topology.Topology
+	Ports    []string // the named ones
+	// Health returns the health check of a node, or nil.
+	Health func(cluster.Node) func(context.Context) error
+
+	mu     sync.Mutex
+	before map[cluster.Node]bool          // whether a node that was surveyed listened, or was healthy
+	up     map[cluster.Node]time.Duration // when it was first seen after its last restart
 }
 
-// WatchRestarts records when restarted nodes listen, while the cluster does not serve. An outage counts only from then.
-func (w *Waiter) WatchRestarts(ctx context.Context) {
-	pause := startingProbe
-	if bound := w.Limits.Claim.Bound(guarantee.LongFault); bound > 0 {
-		const probesPerBound = 10
-		pause = min(pause, max(bound/probesPerBound, listening.Probe))
-	}
-	noted := map[cluster.Node]time.Duration{}
-	for concurrently.Sleep(ctx, pause) {
-		now := w.Load.Recorder.Now()
-		if !w.Load.Recovery(now-pause).Waits && !w.Load.KeysFail() {
-			continue
-		}
-		for _, node := range w.Load.Members.Nodes() {
-			restarted := w.Load.Situation.Restarted(node)
-			silent := restarted > noted[node] && now-restarted >= pause && !w.Load.AnsweredSince(node, restarted)
-			if silent && w.Load.Members.State(node) == cluster.Running && listening.OnAny(ctx, w.Load.Members, node, w.Ports) && ctx.Err() == nil {
-				noted[node] = now
-				w.Load.Recorder.Event(history.Event{Type: history.Listens, Nodes: []cluster.Node{node}})
+// Survey finds out which of the nodes listen or are healthy before the faults. It tries each at least once, and again
+// until warm is closed. Nodes that are not surveyed are assumed to have ports.
+func (n *Nodes) Survey(ctx context.Context, nodes []cluster.Node, warm <-chan struct{}) (stop func()) {
+	n.before, n.up = map[cluster.Node]bool{}, map[cluster.Node]time.Duration{}
+	ctx, cancel := context.WithCancel(ctx)
+	var surveying sync.WaitGroup
+	for _, node := range xslices.Filter(nodes, n.runs) {
+		surveying.Go(func() {
+			for passed := false; !passed; {
+				passed = n.check(ctx, node) == nil
+				n.mu.Lock()
+				n.before[node] = passed
+				n.mu.Unlock()
+				select {
+				case <-warm:
+					return
+				case <-ctx.Done():
+					return
+				case <-time.After(listening.Probe):
+				}
 			}
-		}
+		})
 	}
+	return func() {
+		cancel()
+		surveying.Wait()
+	}
+}
+
+// check runs the node's health check, or else tries its ports.
+func (n *Nodes) check(ctx context.Context, node cluster.Node) error {
+	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
+	defer cancel()
+	if health := n.Health(node); health != nil {
+		return health(ctx)
+	}
+	if !listening.OnAny(ctx, n.Load.Members, node, n.Ports) {
+		return errClosed
+	}
+	return nil
+}
+
+// probe returns why some of the nodes are not up. It records a Listens event for each that has come up.
+func (n *Nodes) probe(ctx context.Context, nodes []cluster.Node) map[cluster.Node]error {
+	down := map[cluster.Node]error{}
+	var probing sync.WaitGroup
+	for _, node := range nodes {
+		probing.Go(func() {
+			began, starting := n.Load.Recorder.Now(), n.isStarting(node)
+			err := n.check(ctx, node)
+			n.mu.Lock()
+			defer n.mu.Unlock()
+			listened, surveyed := n.before[node]
+			if portless := errors.Is(err, errClosed) && surveyed && !listened; err != nil && !portless {
+				down[node] = err
+			} else if starting && ctx.Err() == nil && n.Load.Situation.Restarted(node) <= began {
+				n.up[node] = began
+				n.Load.Recorder.Event(history.Event{Type: history.Listens, Nodes: []cluster.Node{node}})
+			}
+		})
+	}
+	probing.Wait()
+	return down
+}
+
+// down returns the running nodes that should be up and are not, and those of them that are still starting. Unserved are
+// the nodes whose requests fail, and given up those that need no further wait.
+func (n *Nodes) down(ctx context.Context, unserved, givenUp []cluster.Node) (down map[cluster.Node]error, starting []cluster.Node) {
+	nodes := xslices.Filter(n.Load.Members.Nodes(), func(node cluster.Node) bool {
+		checked := n.Health(node) != nil && n.mustServe(node)
+		awaited := n.isStarting(node) && (slices.Contains(unserved, node) || n.owesHealth(node))
+		return (checked || awaited) && !slices.Contains(givenUp, node)
+	})
+	down = n.probe(ctx, nodes)
+	return down, xslices.Filter(nodes, func(node cluster.Node) bool { return down[node] != nil && n.isStarting(node) })
+}
+
+// isStarting reports whether a running node has not been seen to be up since it was restarted.
+func (n *Nodes) isStarting(node cluster.Node) bool {
+	restarted := n.Load.Situation.Restarted(node)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return restarted > n.up[node] && n.runs(node) && !n.Load.Ledger.Served(service.Scope{Node: node, Group: service.Any}, restarted)
+}
+
+// owesHealth reports whether the node must pass its check again. Where a standby opens no port, any node of its group may become one.
+func (n *Nodes) owesHealth(node cluster.Node) bool {
+	group := n.Topology.GroupOf(node, n.Load.Members.Nodes()).Nodes
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	hasStandby := n.Health(node) == nil && slices.ContainsFunc(group, func(peer cluster.Node) bool { return !n.before[peer] })
+	return n.before[node] && !hasStandby && n.mustServe(node)
+}
+
+func (n *Nodes) runs(node cluster.Node) bool { return n.Load.Members.State(node) == cluster.Running }
+
+// mustServe reports whether a node runs, and has no reason to refuse.
+func (n *Nodes) mustServe(node cluster.Node) bool {
+	return n.runs(node) && !n.Load.Situation.Damaged(node) && !n.Load.Members.MayExit(node)
+}
+
+// stopped returns the members that do not run.
+func (n *Nodes) stopped() []cluster.Node {
+	return slices.DeleteFunc(slices.Clone(n.Load.Members.Nodes()), n.runs)
 }

@@ -87,7 +87,12 @@ func (s Suite) Plan(ctx context.Context, c cluster.Cluster, random *rand.Rand) (
 		}
 	}
 	plan, err := all.plan(random)
-	plan.Recovered = func(ctx context.Context) error { return s.healthy(ctx, host, c.Nodes()) }
+	plan.Health = map[cluster.Node]func(context.Context) error{}
+	for _, node := range c.Nodes() {
+		if check := s.Services.Checks[node].Command; len(check) > 0 {
+			plan.Health[node] = func(ctx context.Context) error { return runHealthCheck(ctx, host, node, check) }
+		}
+	}
 	return plan, err
 }
 
@@ -103,20 +108,9 @@ func (s Suite) driver(host commands.Host, container, file string, onNode bool) d
 	return drivers.Driver{Name: file, Run: run, Timeout: s.Timeout, Checks: true, Contained: true}
 }
 
-// healthy returns nil if the health checks of all nodes succeed. Commands should wait for that themselves, but many do not.
-func (s Suite) healthy(ctx context.Context, host commands.Host, nodes []cluster.Node) error {
-	const timeout = 30 * time.Second
-	for _, node := range nodes {
-		check := s.Services.Checks[node].Command
-		if len(check) == 0 {
-			continue
-		}
-		bounded, cancel := context.WithTimeout(ctx, timeout)
-		err := host.RunIn(bounded, node, commands.Command{Args: check}, io.Discard)
-		cancel()
-		if err != nil {
-			return fmt.Errorf("the health check of %s (%s) failed: %w", node, strings.Join(check, " "), err)
-		}
+func runHealthCheck(ctx context.Context, host commands.Host, node cluster.Node, check []string) error {
+	if err := host.RunIn(ctx, node, commands.Command{Args: check}, io.Discard); err != nil {
+		return fmt.Errorf("its health check (%s) failed: %w", strings.Join(check, " "), err)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package calm
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -27,13 +28,14 @@ type Window struct {
 // An absence is a time in which some nodes were not up and connected.
 type absence struct {
 	service.Span
-	nodes []string
+	nodes  []string
+	reason string // a clause
 }
 
 // FaultFree returns the windows in which no fault of any kind was in effect.
 func FaultFree(run *history.Run) []Window {
 	everyone := func(incident.Incident) []string { return run.Nodes() }
-	return windows(absences(run, everyone), func(absent []string) bool { return len(absent) == 0 })
+	return windows(absences(run, everyone), noneAbsent)
 }
 
 // Needed returns the windows in which a claim of availability applies. Without one, all nodes are needed. A wrong clock
@@ -100,27 +102,52 @@ func cutOff(members []string, links []history.Link, partial bool) (absent []stri
 // absences returns those of a run, given the nodes that each fault or crash takes away.
 func absences(run *history.Run, hit func(incident.Incident) []string) (all []absence) {
 	resumed, listens := resumptions(run), listening(run)
+	add := func(from, to time.Duration, nodes []string, reason string) {
+		if from <= to {
+			all = append(all, absence{service.Span{From: from, To: to}, nodes, reason})
+		}
+	}
 	for _, f := range incident.Until(run.Events, history.Never) {
-		a, effect := absence{service.Span{From: f.Begin, To: max(f.End, resumed[f.Fault])}, hit(f)}, effects.Of(f.Of())
+		nodes, effect := hit(f), effects.Of(f.Of())
+		add(f.Begin, f.End, nodes, "a fault was in effect")
+		add(f.End, resumed[f.Fault], nodes, "TCP may have been waiting to retransmit")
 		if effect.Damages { // The node may refuse to run from then on.
-			a.To = history.Never
+			add(f.End, history.Never, nodes, "a node's files were damaged")
 		} else if effect.Restarts && f.Over() {
 			for _, node := range f.Nodes {
-				a.To = max(a.To, listens(node, f.End))
+				add(f.End, listens(node, f.End), nodes, "a node was starting")
 			}
 		}
-		all = append(all, a)
 	}
 	for _, e := range run.Events {
 		switch e.Type {
 		case history.Stall, history.Members:
-			all = append(all, absence{service.Span{From: e.Time - e.Took, To: e.Time}, run.Nodes()})
+			add(e.Time-e.Took, e.Time, run.Nodes(), "the harness stalled or changed the members")
 		case history.Unrecognized, history.Stop:
-			all = append(all, absence{service.Span{From: e.Time, To: history.Never}, run.Nodes()})
+			add(e.Time, history.Never, run.Nodes(), "the faults are unknown")
 		}
 	}
 	return all
 }
+
+// Allowances returns clauses that say for which parts of an outage the system may not be to blame.
+func Allowances(run *history.Run, outage service.Span) (clauses []string) {
+	all := absences(run, func(f incident.Incident) []string {
+		return xslices.Filter(run.Nodes(), func(string) bool { return f.Of().On != history.OnClocks })
+	})
+	for _, reason := range xslices.Distinct(xslices.Map(all, func(a absence) string { return a.reason })) {
+		length := outage.Length()
+		for _, w := range windows(xslices.Filter(all, func(a absence) bool { return a.reason == reason }), noneAbsent) {
+			length -= max(w.Within(outage).Length(), 0)
+		}
+		if length >= service.Noticeable {
+			clauses = append(clauses, fmt.Sprintf("%s for %.1f s", reason, length.Seconds()))
+		}
+	}
+	return clauses
+}
+
+func noneAbsent(absent []string) bool { return len(absent) == 0 }
 
 // resumptions returns when TCP had resumed after each fault that made packets vanish, by the fault's number.
 func resumptions(run *history.Run) map[int]time.Duration {
@@ -132,7 +159,9 @@ func resumptions(run *history.Run) map[int]time.Duration {
 	for _, e := range run.Events {
 		before := tracker.Resumed()
 		tracker.Note(e, e.Time)
-		if tracker.Resumed() > before {
+		if e.Resumed > 0 { // The network knows better than the estimate.
+			resumed[e.Fault] = min(e.Resumed, tracker.Resumed())
+		} else if tracker.Resumed() > before {
 			resumed[e.Fault] = tracker.Resumed()
 		}
 	}
@@ -148,7 +177,7 @@ func listening(run *history.Run) func(node string, restarted time.Duration) time
 		}
 	}
 	for o := range run.History.Each() {
-		if o.Answered() {
+		if o.Answered() && o.Kind != history.DriverRun { // A load need not use the node that it is given.
 			signs[o.Node] = append(signs[o.Node], o.Invoke)
 		}
 	}

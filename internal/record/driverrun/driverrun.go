@@ -5,7 +5,7 @@
 //	ok                      it succeeded
 //	fail, with an output    it failed
 //	fail, with an error     it could not be started, or was left out
-//	info                    it was interrupted or timed out
+//	info                    it was interrupted, which its output says, or timed out, or failed and is no check
 package driverrun
 
 import (
@@ -45,12 +45,36 @@ type Input struct {
 	// Records means that it writes a history, and Model names the model of that, unless it is to be detected.
 	Records bool   `json:"records,omitempty"`
 	Model   string `json:"model,omitempty"`
+	Traits
 }
+
+// Traits are what the runs before the trial have shown of a repeated load.
+type Traits struct {
+	// Quick means that it ends so often that its outcomes show when the system serves.
+	Quick bool `json:"quick,omitempty"`
+	// Everywhere means that it has worked at each of several nodes.
+	Everywhere bool `json:"everywhere,omitempty"`
+	// Pinned means that it has used only the node that it was given, so it should work while others are away.
+	Pinned bool `json:"pinned,omitempty"`
+}
+
+// NodesTried counts, in a Coverage event, the nodes that got traffic from a repeated load from the first fault onward.
+const NodesTried history.Counter = "nodes_tried"
+
+// WaitMode is the Mode of an Unserved event that is about the drivers.
+const WaitMode = "drivers"
+
+// Kinds makes a run count as an update.
+var Kinds = history.Kinds{history.DriverRun: {Updates: true}}
 
 // An Output describes a failure.
 type Output struct {
-	Failure string   `json:"failure"`
+	Failure string   `json:"failure,omitempty"`
 	Lines   []string `json:"lines,omitempty"` // the last that the driver wrote
+	// Interrupted means that the harness or a fault has ended the run.
+	Interrupted bool `json:"interrupted,omitempty"`
+	// Recorded means that the run has left a history, although it has failed.
+	Recorded bool `json:"recorded,omitempty"`
 }
 
 // A Run is a decoded operation.
@@ -74,6 +98,11 @@ func (r Run) Succeeded() bool { return r.Outcome == history.OK }
 
 // Failed reports whether the driver ran and failed.
 func (r Run) Failed() bool { return r.Failure != "" }
+
+// ShowsService reports whether the run's outcome says if the system served it. A failed check says something else.
+func (r Run) ShowsService() bool {
+	return !r.Interrupted && (r.Purpose == Recovery || r.Purpose == Load && !r.Failed())
+}
 
 // LogName returns the name of the file in LogsDir that has the run's output.
 func (r Run) LogName() string { return fmt.Sprintf("%04d-%s.log", r.Number, path.Base(r.Key)) }
@@ -104,4 +133,17 @@ func Separate(run *history.Run) (clients *history.Run, drivers []Run) {
 		}
 	}
 	return &rest, drivers
+}
+
+// AsRequests returns a trial as if its only requests had been the runs that show service, and the traits of its load.
+func AsRequests(run *history.Run) (_ *history.Run, load Traits) {
+	view := *run
+	view.Manifest.Drivers, view.Manifest.Kinds, view.History = history.DrivenAlone, Kinds, history.History{}
+	for o := range run.History.Each() {
+		if d, ok := Of(*o); ok && d.ShowsService() {
+			d.Node, load = d.Server(), d.Traits
+			view.History.Operations = append(view.History.Operations, d.Operation)
+		}
+	}
+	return &view, load
 }

@@ -27,6 +27,7 @@ type KeyOutage struct {
 	Ended bool
 
 	lastFailure time.Duration
+	ofKind      bool // whether Key is a kind of operation
 }
 
 func (k KeyOutage) compare(other KeyOutage) int {
@@ -49,6 +50,7 @@ func (l *latestAnswers) lastAnswers(class serving.Class, _ time.Duration) iter.S
 // try again and how long to wait, and a Record uses it afterwards. It is not safe for concurrent use.
 type Keys struct {
 	kinds   history.Kinds
+	byKind  bool // whether it follows the kinds of operations instead
 	log     answerLog
 	latest  latestAnswers
 	failing [len(serving.Classes)]map[string]*failingKey
@@ -90,7 +92,10 @@ func (k *Keys) observe(o *history.Operation, class serving.Class, interval time.
 	}
 	key := keyOf(o)
 	mayFailByDesign := o.Kind == history.Acquire || k.kinds.Of(o.Kind).Compares
-	if key == "" || !answered && mayFailByDesign {
+	if k.byKind {
+		key, mayFailByDesign = string(o.Kind), mayRefuse(o.Kind) || mayFailByDesign && serving.IsRefused(o)
+	}
+	if key == "" || o.Kind == history.DriverRun || !answered && mayFailByDesign {
 		return ended, false
 	}
 
@@ -111,7 +116,7 @@ func (k *Keys) observe(o *history.Operation, class serving.Class, interval time.
 		return ended, ok
 	}
 	if f == nil {
-		f = &failingKey{KeyOutage{Span: Span{o.Invoke, o.Invoke}, Key: key, Class: class}, map[string]time.Duration{}}
+		f = &failingKey{KeyOutage{Span: Span{o.Invoke, o.Invoke}, Key: key, Class: class, ofKind: k.byKind}, map[string]time.Duration{}}
 		k.failing[class][key] = f
 	}
 	f.To, f.lastFailure = max(f.To, o.Complete), max(f.lastFailure, o.Invoke)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
@@ -17,18 +18,28 @@ type Outage struct {
 	Class serving.Class
 	// Key is empty if all keys were affected.
 	Key string
-	// Certain is the part of its length in which requests were failing. Its ends are estimates.
+	// Kind is empty if the whole class was affected.
+	Kind history.Kind
+	// Certain is the part of its length in which requests were failing, and that Excuse does not cover. Its ends are estimates.
 	Certain time.Duration
-	// Overload means that the clients caused it; see [Record.Overloaded].
-	Overload bool
+	// Excuse is a clause that says why the system may not be to blame, or empty.
+	Excuse string
 }
 
 // String says what was not served, as in "no node served updates of k3.1".
-func (o Outage) String() string {
-	if o.Key != "" {
-		return fmt.Sprintf("no node served %s of %s", o.Class, o.Key)
+func (o Outage) String() string { return "no node served " + o.What() }
+
+// What names the requests, as in "updates of k3.1".
+func (o Outage) What() string {
+	switch {
+	case o.Key != "":
+		return fmt.Sprintf("%s of %s", o.Class, o.Key)
+	case o.Kind == history.DriverRun:
+		return "runs of the load"
+	case o.Kind != "":
+		return fmt.Sprintf("%q requests", o.Kind)
 	}
-	return fmt.Sprintf("no node served %s", o.Class)
+	return o.Class.String()
 }
 
 // Outages returns the parts of all outages that are within the span, the longest first. They count from a class's first
@@ -40,11 +51,7 @@ func (r *Record) Outages(nodes []string, span Span) (all []Outage) {
 			continue
 		}
 		for _, outage := range r.Timeline(class, nodes, span.Within(Span{first, r.end})).Outages {
-			o := Outage{Span: outage, Class: class}
-			if outage.Length() >= Noticeable {
-				o.Certain, o.Overload = r.waiting(class, nodes, outage).Length(), r.Overloaded(class, nodes, outage)
-			}
-			all = append(all, o)
+			all = append(all, r.outage(class, nodes, outage))
 		}
 	}
 	whole := slices.Clone(all)
@@ -54,12 +61,42 @@ func (r *Record) Outages(nodes []string, span Span) (all []Outage) {
 		general := func(o Outage) bool {
 			return o.Class == k.Class && part.Length()-o.Within(part).Length() < min(2*r.interval, part.Length()/2)
 		}
+		o := Outage{Span: part, Class: k.Class, Key: k.Key, Certain: part.Within(Span{k.From, k.lastFailure}).Length()}
+		if k.ofKind {
+			o.Key, o.Kind = "", history.Kind(k.Key)
+		}
 		if part.Length() > 0 && !slices.ContainsFunc(whole, general) {
-			all = append(all, Outage{Span: part, Class: k.Class, Key: k.Key, Certain: part.Within(Span{k.From, k.lastFailure}).Length()})
+			all = append(all, o)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Outage) int { return cmp.Compare(b.Length(), a.Length()) })
 	return all
+}
+
+// outage describes a span in which the nodes did not serve a class.
+func (r *Record) outage(class serving.Class, nodes []string, span Span) Outage {
+	o := Outage{Span: span, Class: class}
+	switch {
+	case r.driven: // A run fails as a whole, and uses one node at a time.
+		o.Kind, o.Certain = history.DriverRun, span.Length()-2*r.usual()-r.interval
+		untried := xslices.Filter(nodes, func(node string) bool { return r.Timeline(class, []string{node}, span).Down() == 0 })
+		if len(untried) > 0 {
+			o.Certain, o.Excuse = 0, "the load did not try "+plural.And(untried)
+		}
+	case span.Length() >= Noticeable:
+		waiting := r.waiting(class, nodes, span)
+		if until := r.OverloadEnds(class, nodes, span); until > span.From {
+			waiting.From, o.Excuse = max(waiting.From, until), "Rashomon's clients may have overloaded the system (--rate)"
+		}
+		o.Certain = waiting.Length()
+	}
+	return o
+}
+
+// usual returns how long an update takes that is served.
+func (r *Record) usual() time.Duration {
+	served := func(s *series) []request { return xslices.Filter(s.requests, request.served) }
+	return medianLatency(xslices.FlatMap(r.seriesOf(serving.Updates, r.nodes), served))
 }
 
 // waiting returns the part of an outage from its first request to the end of its last.
@@ -75,28 +112,31 @@ func (r *Record) waiting(class serving.Class, nodes []string, outage Span) Span 
 	return open.Within(outage)
 }
 
-// Overloaded reports whether an outage of the nodes began because clients sent more than they could serve. The waits for
-// answers then grow until they reach the timeout, whereas a node that hangs has answered promptly until then.
-func (r *Record) Overloaded(class serving.Class, nodes []string, outage Span) bool {
-	const lastAnswers = 3
-	var answers []request
-	for _, s := range r.seriesOf(class, nodes) {
-		before := invoked(s.requests, Span{0, outage.From})
-		var found []request
-		for _, q := range slices.Backward(before) {
-			if len(found) == lastAnswers {
-				break
-			}
-			if q.served() {
-				found = append(found, q)
-			}
-		}
-		answers = append(answers, found...)
-	}
-	slices.SortStableFunc(answers, func(a, b request) int { return cmp.Compare(b.From, a.From) })
-	slow := xslices.Count(answers[:min(len(answers), lastAnswers)], func(q request) bool { return q.Length() >= r.run.Manifest.Timeout/2 })
+// OverloadEnds returns until when the clients' own requests explain an outage of the nodes. Under overload, the waits for
+// answers grow until they reach the timeout. That explains the outage only until the nodes could have worked off all its
+// requests at half of the rate at which they last answered, which comes soon once the clients slow down.
+func (r *Record) OverloadEnds(class serving.Class, nodes []string, outage Span) time.Duration {
+	timeout := r.run.Manifest.Timeout
 	replies := r.Requests(class, nodes, outage).Replies
-	return r.run.Manifest.Timeout > 0 && slow == lastAnswers && replies[serving.TimedOut] > replies[serving.Failed]
+	if timeout <= 0 || replies[serving.TimedOut] <= replies[serving.Failed] {
+		return outage.From
+	}
+	during := func(span Span, classes ...serving.Class) []request {
+		all := xslices.FlatMap(classes, func(c serving.Class) []*series { return r.seriesOf(c, nodes) })
+		return xslices.FlatMap(all, func(s *series) []request { return invoked(s.requests, span) })
+	}
+	isSlow := func(q request) bool { return q.served() && q.Length() >= timeout/2 }
+	answers := xslices.Filter(during(Span{0, outage.From}, class), request.served)
+	slices.SortStableFunc(answers, func(a, b request) int { return cmp.Compare(b.From, a.From) })
+	if len(answers) < minFailures || xslices.Count(answers[:minFailures], isSlow) < minFailures {
+		return outage.From
+	}
+	perTimeout := xslices.Count(during(Span{answers[0].From - timeout, answers[0].From + 1}, serving.Classes[:]...), isSlow)
+	until, cost := outage.From+timeout, 2*timeout/time.Duration(perTimeout)
+	for counted := outage.From; counted < until && until < outage.To; {
+		counted, until = until, until+cost*time.Duration(len(during(Span{counted, until}, serving.Classes[:]...)))
+	}
+	return min(until, outage.To)
 }
 
 // Unmeasured returns for how long during the span it is unknown whether some class was served.

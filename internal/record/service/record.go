@@ -11,8 +11,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // resolution is the least time between two answers of a node that a Record keeps.
@@ -26,6 +28,8 @@ type Record struct {
 	nodes    []string // that clients went through, sorted
 	series   [len(serving.Classes)]map[string]*series
 	keys     []KeyOutage
+	counted  iter.Seq2[*history.Operation, serving.Class]
+	driven   bool // whether the requests are runs of a load
 }
 
 // A series has the requests of one class to one node, in the order of invocation.
@@ -48,7 +52,15 @@ func (q request) served() bool { return q.reply == serving.Answered }
 
 // Of measures a run. Only the operations of each key have to be in order, as they are in a packed history.
 func Of(run *history.Run) *Record {
-	r := &Record{run: run, end: LoadEnd(run)}
+	driven := run.Manifest.Drivers == history.DrivenAlone
+	if driven {
+		var load driverrun.Traits
+		run, load = driverrun.AsRequests(run)
+		if !load.Quick {
+			run.History.Operations = nil
+		}
+	}
+	r := &Record{run: run, end: LoadEnd(run), driven: driven}
 	supported, asked, connected := map[history.Kind]bool{}, map[string]bool{}, map[int]time.Duration{}
 	for o := range run.History.Each() {
 		asked[o.Node] = true
@@ -59,9 +71,14 @@ func Of(run *history.Run) *Record {
 			supported[o.Kind] = true
 		}
 	}
+	for _, node := range run.Members(0) {
+		if driven && topology.Of(run.Manifest).Serves(node) { // The load may never have tried it.
+			asked[node] = true
+		}
+	}
 	r.nodes = slices.Sorted(maps.Keys(asked))
 	r.interval = intervalOf(run, len(r.nodes))
-	counted := func(yield func(*history.Operation, serving.Class) bool) {
+	r.counted = func(yield func(*history.Operation, serving.Class) bool) {
 		for o := range run.History.Each() {
 			class, counts := ClassOf(o, run.Manifest.Kinds)
 			lacked := !supported[o.Kind] && run.Manifest.Kinds.Of(o.Kind).Compares
@@ -77,7 +94,7 @@ func Of(run *history.Run) *Record {
 			r.series[class][node] = &series{}
 		}
 	}
-	for o, class := range counted {
+	for o, class := range r.counted {
 		s := r.series[class][o.Node]
 		first, answered := connected[o.Process]
 		s.requests = append(s.requests, request{Span{o.Invoke, max(o.Invoke, o.Complete)}, serving.ReplyTo(o, run.Manifest.Timeout), o.Process, answered && first < o.Invoke})
@@ -88,15 +105,27 @@ func Of(run *history.Run) *Record {
 		}
 	}
 
-	keys := newKeys(run.Manifest.Kinds, r)
-	for o, class := range counted {
+	r.follow(newKeys(run.Manifest.Kinds, r))
+	return r
+}
+
+// WithKinds adds the outages of single kinds of operations, such as compare-and-set. The history must not be packed.
+func (r *Record) WithKinds() *Record {
+	kinds := newKeys(r.run.Manifest.Kinds, r)
+	kinds.byKind = true
+	r.follow(kinds)
+	return r
+}
+
+// follow adds the outages that the tracker finds.
+func (r *Record) follow(keys *Keys) {
+	for o, class := range r.counted {
 		if ended, ok := keys.observe(o, class, r.interval); ok {
 			r.keys = append(r.keys, ended)
 		}
 	}
 	r.keys = append(r.keys, keys.unfinished(r.interval)...)
-	slices.SortFunc(r.keys, KeyOutage.compare)
-	return r
+	slices.SortStableFunc(r.keys, KeyOutage.compare)
 }
 
 // complete orders the requests, leaves out the answers that are too close to matter, and derives the rest.

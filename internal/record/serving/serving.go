@@ -1,9 +1,4 @@
-// Package serving follows how each node replies to reads and to updates. The harness uses it to decide
-// how long to wait for a node to recover, and the checker to decide whether it did.
-//
-// A node need only serve what its present role serves. Roles are not declared, so a way of not serving
-// counts as a role if some node showed it before the faults. A node may also refuse updates, as a
-// demoted primary does, unless all nodes like it accepted them before the faults.
+// Package serving classifies operations and the replies to them. Package service says what they show.
 package serving
 
 import (
@@ -32,8 +27,6 @@ const ModelRead history.Kind = "read-op"
 var Classes = [...]Class{Reads, Updates}
 
 func (c Class) String() string { return [...]string{"reads", "updates"}[c] }
-
-func (c Class) other() Class { return Reads + Updates - c }
 
 // ClassOf returns the class of an operation, or false if its outcome says nothing about its node: a lock
 // may be held, and a system may lack compare-and-set.
@@ -78,121 +71,4 @@ func ReplyTo(o *history.Operation, timeout time.Duration) Reply {
 		return Refused
 	}
 	return Failed
-}
-
-// A Tracker follows the replies of all nodes. The zero value is ready for use.
-type Tracker struct {
-	nodes map[string]*[len(Classes)]record
-	roles [len(Classes)][TimedOut + 1]bool // the replies that some role gives
-	// peers are the nodes that have no primary among them.
-	peers map[string]bool
-}
-
-// A record describes one node's replies to one class. Its times are those of invocations.
-type record struct {
-	served            bool
-	answers, refusals int
-	asked, answered   time.Duration
-	reply             Reply         // to the last request
-	otherAnswered     time.Duration // the other class's answered at that reply
-}
-
-// Observe adds a completed operation.
-func (t *Tracker) Observe(o *history.Operation, class Class, reply Reply) {
-	if t.nodes == nil {
-		t.nodes = map[string]*[len(Classes)]record{}
-	}
-	records := t.nodes[o.Node]
-	if records == nil {
-		records = new([len(Classes)]record)
-		t.nodes[o.Node] = records
-	}
-	r := &records[class]
-	if reply == Answered {
-		r.served = true
-		r.answers++
-		r.answered = max(r.answered, o.Invoke)
-	}
-	if reply == Refused {
-		r.refusals++
-	}
-	if o.Invoke >= r.asked {
-		r.asked = o.Invoke
-		r.reply = reply
-		r.otherAnswered = records[class.other()].answered
-	}
-}
-
-// EndWarmUp learns the system's roles from the operations so far. Declared has the nodes' declared roles, if any.
-func (t *Tracker) EndWarmUp(declared map[string]string) {
-	t.findPeers(declared)
-	for _, records := range t.nodes {
-		for _, class := range Classes {
-			if !records[class].served && records[class.other()].served {
-				t.roles[class][records[class].reply] = true
-			}
-		}
-	}
-	t.roles[Reads][TimedOut] = false // no role lets reads hang
-}
-
-// findPeers finds the nodes that cannot be demoted: at least two have accepted updates side by side, and they are all
-// serving nodes, or all of one declared role. A node that refuses the keys of other nodes' shards is no peer.
-func (t *Tracker) findPeers(declared map[string]string) {
-	const answersPerRefusal, fewestAnswers = 10, 3
-	allAccept := func(selected func(node string) bool) bool {
-		count := 0
-		for node, records := range t.nodes {
-			if !selected(node) {
-				continue
-			}
-			if r := records[Updates]; r.answers < max(fewestAnswers, answersPerRefusal*r.refusals) {
-				return false
-			}
-			count++
-		}
-		return count > 1
-	}
-	t.peers = map[string]bool{}
-	for node := range t.nodes {
-		t.peers[node] = allAccept(func(string) bool { return true }) || allAccept(func(other string) bool { return declared[other] == declared[node] })
-	}
-}
-
-// A Lapse is a class that a node has not served, although it has served the other one.
-type Lapse struct {
-	Class Class
-	// Asked reports whether a request has completed, and Reply is the reply to the last one.
-	Asked bool
-	Reply Reply
-	// ServedBefore reports whether the node has ever served the class.
-	ServedBefore bool
-	// NeverDemoted reports whether the class is updates, and the node is not one that may have been a primary.
-	NeverDemoted bool
-}
-
-// Lapse returns the node's lapse since the given time, unless it has none or a role explains it.
-func (t *Tracker) Lapse(node string, since time.Duration) (Lapse, bool) {
-	records := t.nodes[node]
-	if records == nil {
-		return Lapse{}, false
-	}
-	for _, class := range Classes {
-		r := records[class]
-		if r.answered > since || records[class.other()].answered <= since {
-			continue
-		}
-		asked := r.asked > since
-		if !r.served && (!asked || r.reply != TimedOut) {
-			continue
-		}
-		// A request that failed while the node was still starting says nothing about its role.
-		deliberate := asked && r.otherAnswered > since
-		neverDemoted := class == Updates && t.peers[node]
-		if deliberate && !neverDemoted && (t.roles[class][r.reply] || class == Updates && r.reply == Refused) {
-			continue
-		}
-		return Lapse{Class: class, Asked: asked, Reply: r.reply, ServedBefore: r.served, NeverDemoted: neverDemoted}, true
-	}
-	return Lapse{}, false
 }

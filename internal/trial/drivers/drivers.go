@@ -38,8 +38,8 @@ type Plan struct {
 	Parallel, Serial, Anytime []Driver
 	// Width is how many runs of Load or Parallel there may be at a time. The default is 1.
 	Width int
-	// Recovered, if not nil, returns nil once the system can be checked. It is called after the faults until then.
-	Recovered func(context.Context) error
+	// Health has the health checks of some nodes, for which the check waits.
+	Health map[cluster.Node]func(context.Context) error
 	// Check runs last, if all other runs have ended by themselves. If Interrupts is set, they are killed instead.
 	Check      *Driver
 	Interrupts bool

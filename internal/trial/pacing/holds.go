@@ -58,6 +58,7 @@ type experience struct {
 	// fixed means that the system did not replace a leader that a plain fault had removed.
 	fixed         bool
 	cutFailedOver bool // under a partition in both directions
+	shortened     bool // a hold, before the failover time was known
 	essential     int  // holds so far
 }
 
@@ -136,7 +137,13 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 	if bound := max(reference*3/2, minHold); reference > 0 && d.elected == 0 && bound < w.limit {
 		w.limit, w.reason = bound, "no failover within 1.5 times the slowest failover so far"
 	}
-	w.done = func(now time.Duration, _ bool) bool { return p.held(now, d, !d.hitsLeader && !blind) }
+	w.done = func(now time.Duration, _ bool) bool {
+		if p.hidesOutage(now, d, reference) {
+			p.shortened = true
+			w.limit, w.reason, w.expired = now-w.began, "the fault was healed early, to test the bound on outages", nil
+		}
+		return p.held(now, d, !d.hitsLeader && !blind)
+	}
 	w.end = func() time.Duration { return p.holdEnd(d) }
 	w.quiet = func() bool { return d.elected == 0 && d.resumed == 0 }
 	w.met = func() bool { return d.failedOver > 0 }
@@ -144,6 +151,14 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		w.expired = func() { p.giveUp(d) }
 	}
 	return w
+}
+
+// hidesOutage reports whether a hold should end, because the fault and TCP's backoff after it would excuse an outage that may
+// break the claimed bound. The outage may also be a slow failover, so that is tried only once unless its length is known.
+func (p *Pacer) hidesOutage(now time.Duration, d *disruption, failover time.Duration) bool {
+	mayBeFailover := failover == 0 && d.elected == 0
+	lasted := now - max(p.served, d.injected)
+	return p.config.Bound > 0 && lasted > max(p.config.Bound/2, minHold, failover*3/2) && (!mayBeFailover || !p.shortened)
 }
 
 // held reports whether a hold may end. One that only an outage has caused ends with that outage.

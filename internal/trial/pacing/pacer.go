@@ -49,6 +49,10 @@ type Config struct {
 	// Recovery, if not nil, returns the recovery timeout. One wait for a system that serves nothing then outlasts that,
 	// so that the next fault cannot hide the outage.
 	Recovery func() time.Duration
+	// Undecided, if not nil, reports whether the next fault could hide a violation. It then waits as for service.
+	Undecided func() bool
+	// Bound, if positive, is a claimed limit on outages that applies only while no fault is in effect.
+	Bound time.Duration
 	// Timeout is that of a client call.
 	Timeout time.Duration
 	// Waits, if not nil, are the only waits, whatever the system does.

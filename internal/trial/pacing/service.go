@@ -33,10 +33,12 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 	_, known := p.slowest[faultClass{family: next.Family, hitsLeader: p.config.HasLeader}]
 	mayFailOver := len(p.slowest) > 0 || p.config.HasLeader && !p.tested[next.Family] && p.injected[next.Family] < earlyFaults
 	everyNode := Disrupts(next) && mayFailOver && !known && !p.config.NoFailover && !p.degraded
-	if !everyNode && next.Fault%hurriedFault == 0 {
+	if !everyNode && next.Fault%hurriedFault == 0 && !p.undecided() {
 		return nil
 	}
-	serves := func(recovered bool) bool { return everyNode && recovered || !everyNode && p.served > p.healed }
+	serves := func(recovered bool) bool {
+		return (everyNode && recovered || !everyNode && p.served > p.healed) && !p.undecided()
+	}
 	// A system that is slow to fail over is likely to be slow to make a replica ready for that, and
 	// serves in the meantime.
 	rested := p.healed
@@ -60,10 +62,12 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 		return max(rested, resumed+min(max((resumed-stopped)/4, minService), maxService))
 	}
 	w.done = func(now time.Duration, recovered bool) bool {
-		if resumed == 0 && serves(recovered) {
+		if p.undecided() {
+			resumed = 0
+		} else if resumed == 0 && serves(recovered) {
 			resumed = now
 		}
-		if !extended && now >= w.began+w.limit && p.served <= p.healed {
+		if !extended && now >= w.began+w.limit && (p.served <= p.healed || p.undecided()) {
 			extended = p.outlastRecovery(w)
 		}
 		return now >= w.end()
@@ -76,6 +80,11 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 		p.outlasted = p.outlasted || extended
 	}
 	return w
+}
+
+// undecided calls Config.Undecided, unless one wait has already outlasted the recovery timeout.
+func (p *Pacer) undecided() bool {
+	return p.config.Undecided != nil && !p.outlasted && p.config.Undecided()
 }
 
 // outlastRecovery extends a long wait in which nothing has been served, and reports whether it did.

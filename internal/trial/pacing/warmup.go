@@ -52,6 +52,7 @@ type Calibration struct {
 	active    atomic.Bool
 	shared    atomic.Bool // see Share
 	backedOff atomic.Bool // whether the rate is limited to backOffRate for now
+	eased     atomic.Bool // likewise; see Ease
 
 	derived history.Derived
 	mu      sync.Mutex
@@ -109,11 +110,14 @@ func (c *Calibration) BackOff(unserved time.Duration) {
 	c.backedOff.Store(unserved >= relaxEvery)
 }
 
+// Ease lowers the rate, or restores it, and leaves the timeout as it is.
+func (c *Calibration) Ease(lower bool) { c.eased.Store(lower) }
+
 // OfferedRate is the rate at which clients send now.
 func (c *Calibration) OfferedRate() float64 {
 	if c.backedOff.Load() && c.relaxed.Load() == maxRelax {
 		return min(c.Rate(), lastRate)
-	} else if c.backedOff.Load() {
+	} else if c.backedOff.Load() || c.eased.Load() {
 		return min(c.Rate(), backOffRate)
 	}
 	return c.Rate()

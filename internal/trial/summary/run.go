@@ -72,7 +72,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 			s.Add("the data is", result.Unsettled)
 		}
 	}
-	if s.Verdict == Pass && run.IsTrial() && run.Manifest.Drivers != history.DrivenAlone {
+	if s.Verdict == Pass && run.IsTrial() {
 		s.addService(figures)
 	}
 	s.addWarnings(xslices.Filter(result.Warnings, func(text string) bool { return !slices.Contains(warned, text) }))

@@ -429,7 +429,7 @@ func newEvent(event history.Event) eventRow {
 	case history.ReadRepair:
 		row.What = "only reading repaired " + event.Detail
 	case history.Listens:
-		row.What += " accepts connections"
+		row.What += " is up"
 	case history.Stall:
 		row.What = "the harness stalled"
 	case history.Restart, history.AgedData:

@@ -1,0 +1,60 @@
+package trial
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+)
+
+// unobserved names the kinds of requests that were served, and that the load did not send again after the faults.
+func unobserved(run *history.Run) (caveats counts.Caveats) {
+	healed, last := run.Healed(), map[history.Kind]time.Duration{}
+	if healed == history.Never || len(eventsOf(run, history.Inject)) == 0 || !run.IsTrial() {
+		return nil
+	}
+	for o := range run.History.Each() {
+		if o.Outcome == history.OK || o.Invoke >= healed {
+			last[o.Kind] = max(last[o.Kind], o.Invoke)
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(last)) {
+		if last[kind] < healed && !kvop.IsLocal(kind) {
+			caveats = append(caveats, counts.Caveat{Text: "some operations were not tried after the faults", Feature: string(kind)})
+		}
+	}
+	return caveats
+}
+
+// EffortOfDrivers returns why a trial without clients tested nothing, or "", and what its drivers could not observe.
+func EffortOfDrivers(run *history.Run, runs []driverrun.Run) (vacuous string, caveats counts.Caveats) {
+	note := func(text string) { caveats = append(caveats, counts.Caveat{Text: text}) }
+	if !slices.ContainsFunc(runs, func(d driverrun.Run) bool { return d.Records }) {
+		note("only the drivers' own checks were applied, not linearizability")
+	}
+	_, load := driverrun.AsRequests(run)
+	if policy.Of(run.Manifest.Claim).Available() != "" && !load.Pinned {
+		note("the load cannot show whether the system is available without some nodes")
+	}
+	coverage := eventsOf(run, history.Coverage)
+	if len(eventsOf(run, history.Inject)) == 0 || len(coverage) == 0 || coverage[0].Activity == nil {
+		return NoFault(run), caveats
+	}
+	if !load.Everywhere && !run.Manifest.LeaderOnly && xslices.Count(run.Nodes(), topology.Of(run.Manifest).Serves) > 1 {
+		note("the load was not tried at each node after the faults")
+	}
+	switch tried, counted := coverage[0].Activity.Counts[driverrun.NodesTried]; {
+	case !counted:
+		note("the drivers' traffic during the faults was not observed")
+	case tried == 0:
+		return "The load connected to no node from the first fault onward. Make every run send requests; go test needs -count=1 for that.", caveats
+	}
+	return NoFault(run), caveats
+}

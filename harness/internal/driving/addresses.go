@@ -1,0 +1,96 @@
+package driving
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+)
+
+// addresses is what decides the node of the next run.
+type addresses struct {
+	mu      sync.Mutex
+	turn    int // selects the home node
+	running map[cluster.Node]int
+	ended   map[cluster.Node]time.Time
+	took    time.Duration // by the last run that succeeded
+}
+
+// home returns the node of the check, and of the load unless that is spread. It changes after a run has failed there, as
+// that of a client with a list of addresses would.
+func (r *Runner) home() cluster.Node {
+	nodes := r.Serving()
+	r.addresses.mu.Lock()
+	defer r.addresses.mu.Unlock()
+	return nodes[r.addresses.turn%len(nodes)]
+}
+
+// use notes that a run begins at a node, and returns the function to call at its end.
+func (r *Runner) use(node cluster.Node) (end func(succeeded bool)) {
+	a, began, atHome := &r.addresses, time.Now(), node == r.home()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	turn := a.turn
+	a.running[node]++
+	return func(succeeded bool) {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.running[node]--
+		a.ended[node] = time.Now()
+		if succeeded {
+			a.took = time.Since(began)
+		} else if atHome && a.turn == turn {
+			a.turn++
+		}
+	}
+}
+
+// next returns the node for a run of the load. One that works everywhere is spread if it runs in parallel. After the
+// faults, it visits each node until that has served it.
+func (r *Runner) next() cluster.Node {
+	nodes := []cluster.Node{r.home()}
+	if r.healedAt.Load() > 0 {
+		nodes = append(r.unvisited(r.Serving()), nodes...)
+	} else if r.Everywhere && r.plan.Width > 1 {
+		nodes = r.Serving()
+	}
+	a := &r.addresses
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.MinFunc(nodes, func(x, y cluster.Node) int { return cmp.Or(a.running[x]-a.running[y], a.ended[x].Compare(a.ended[y])) })
+}
+
+// unvisited returns those of the nodes, besides the home, that still have to serve the load after the faults.
+func (r *Runner) unvisited(nodes []cluster.Node) []cluster.Node {
+	return xslices.Filter(nodes, func(node cluster.Node) bool {
+		status := r.Ledger.Status(service.Scope{Node: node, Group: service.Any}, time.Duration(r.healedAt.Load()))
+		return r.Everywhere && node != r.home() && (status.State != service.Served || status.Failures > 0)
+	})
+}
+
+// untilReplicated returns how long the home may still lack what the load has written at other nodes.
+func (r *Runner) untilReplicated() (wait time.Duration) {
+	home := r.home()
+	r.addresses.mu.Lock()
+	defer r.addresses.mu.Unlock()
+	for node, ended := range r.addresses.ended {
+		if r.Everywhere && node != home {
+			wait = max(wait, r.Recovery-time.Since(ended))
+		}
+	}
+	return wait
+}
+
+// hurried returns a load that is ended after the given time, unless it usually takes nearly that long.
+func (r *Runner) hurried(load drivers.Driver, timeout time.Duration) *drivers.Driver {
+	const slowdown = 5
+	r.addresses.mu.Lock()
+	defer r.addresses.mu.Unlock()
+	load.Timeout = min(load.Timeout, max(timeout, time.Second, slowdown*r.addresses.took))
+	return &load
+}

@@ -1,0 +1,54 @@
+package recovery
+
+import (
+	"context"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/listening"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+)
+
+// provenFailures is the number of failures of one kind of request for which the faults wait. Fewer may be conflicts.
+const provenFailures = 6
+
+// Recovered reports whether every node has served since the last fault.
+func (w *Waiter) Recovered() bool {
+	healed := w.Load.Situation.LastHealed()
+	return w.Ledger.Served(service.Scope{Group: service.Any}, healed) && !w.basics(healed).waits
+}
+
+// Undecided reports whether another fault could hide a violation: one kind of request keeps failing while others are
+// served, or the cluster has an outage that may break a claimed bound.
+func (w *Waiter) Undecided() bool {
+	bounded := w.Limits.Outlasted(guarantee.LongFault) > 0
+	since := max(w.Load.Situation.LastHealed(), w.lately())
+	if bounded && slices.ContainsFunc(w.Ledger.Lapses(nil, since), func(l service.Lapse) bool { return l.State == service.NotServed }) {
+		return true
+	}
+	return w.Ledger.KindFails(w.Load.Serving(), provenFailures)
+}
+
+// Watch records when restarted nodes are up, because an outage counts only from then. Under a bound on outages, it also
+// lowers the rate while requests time out without a fault, which ends an outage that overload has caused.
+func (w *Waiter) Watch(ctx context.Context) {
+	pause, bound := startingProbe, w.Limits.Claim.Bound(guarantee.LongFault)
+	if bound > 0 {
+		const probesPerBound = 10
+		pause = min(pause, max(bound/probesPerBound, listening.Probe))
+	}
+	defer w.Load.Calibration.Ease(false)
+	timesOut := func(l service.Lapse) bool {
+		return l.Kind == "" && l.State == service.NotServed && l.Last.Reply == serving.TimedOut
+	}
+	for concurrently.Sleep(ctx, pause) {
+		w.Load.Calibration.Ease(bound > 0 && !w.Load.Situation.Faulty() && slices.ContainsFunc(w.Ledger.Lapses(nil, w.lately()), timesOut))
+		w.Nodes.probe(ctx, xslices.Filter(w.Load.Members.Nodes(), func(node cluster.Node) bool {
+			return w.Nodes.isStarting(node) && (bound > 0 || w.Load.Recorder.Now()-w.Load.Situation.Restarted(node) >= pause)
+		}))
+	}
+}

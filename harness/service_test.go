@@ -1,0 +1,161 @@
+package harness_test
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+	"github.com/rashomon-io/rashomon/nemesis"
+)
+
+func TestOneKindOfRequestMustRecover(t *testing.T) {
+	for name, c := range map[string]struct {
+		node   string
+		length time.Duration
+		claim  []string
+		want   checker.Conformance
+		says   string
+	}{
+		"for good":       {"", forGood, nil, checker.NotAsClaimed, `The system did not recover: it had served "cas" requests`},
+		"at one node":    {"n2", forGood, nil, checker.NotAsClaimed, `n2 did not recover: it had served "cas" requests`},
+		"for a while":    {"", 20 * time.Second, nil, checker.AsClaimed, ""},
+		"beyond a bound": {"", 4 * time.Second, []string{"unavailable for at most 2s"}, checker.NotAsClaimed, `no node served "cas" requests`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, broken := &store{}, time.Now().Add(2*time.Second)
+				s.around = func(_ context.Context, node, kind string, do func()) error {
+					if since := time.Since(broken); kind == "cas" && cmp.Or(c.node, node) == node && since > 0 && since < c.length {
+						return errors.New("no such script")
+					}
+					do()
+					return nil
+				}
+				recorded, result := run(t, s, func(trial *harness.Trial) { trial.Target.Claim.Guarantees = c.claim })
+				expectOutcome(t, recorded, result, c.want, c.says)
+			})
+		})
+	}
+}
+
+// Both stores answer slowly and then time out for 12 s, but only one recovers when the clients slow down.
+func TestALowerRateSeparatesOverloadFromAHang(t *testing.T) {
+	for hangs, want := range map[bool]checker.Conformance{false: checker.AsClaimed, true: checker.NotAsClaimed} {
+		synctest.Test(t, func(t *testing.T) {
+			var mu sync.Mutex
+			var free time.Time // when the queue will be empty
+			s, slow := &store{}, time.Now().Add(2*time.Second)
+			s.around = func(ctx context.Context, _, _ string, do func()) error {
+				var wait time.Duration
+				mu.Lock()
+				switch since := time.Since(slow); {
+				case since < 0 || since > 14*time.Second:
+				case !hangs:
+					wait = max(time.Until(free), 0) + 20*time.Millisecond
+					free = time.Now().Add(wait)
+				case since < 2*time.Second:
+					wait = 150 * time.Millisecond
+				default:
+					wait = time.Second
+				}
+				mu.Unlock()
+				if !concurrently.Sleep(ctx, wait) {
+					return ctx.Err()
+				}
+				do()
+				return nil
+			}
+			recorded, result := run(t, s, func(trial *harness.Trial) {
+				trial.Concurrency = 24
+				trial.Duration, trial.Target.Claim.Guarantees = 18*time.Second, []string{"unavailable for at most 5s"}
+			})
+			expectOutcome(t, recorded, result, want, "no node served")
+		})
+	}
+}
+
+func TestAnExcusedOutageIsNamed(t *testing.T) {
+	recorded, result := runPrimary(t, &primarySystem{restart: 20 * time.Second}, func(trial *harness.Trial) {
+		trial.Nodes, trial.Nemesis, trial.Duration = 1, nemesis.Kills("all"), 2*time.Second
+		trial.Target.Claim.Guarantees = []string{"unavailable for at most 5s"}
+	})
+	expectOutcome(t, recorded, result, checker.AsClaimed, "a node was starting for ")
+	if summary := described(recorded, result); strings.Contains(summary, "smallest bound") {
+		t.Errorf("a smaller bound is reported:\n%s", summary)
+	}
+}
+
+func TestDriversAtSeveralNodes(t *testing.T) {
+	failsAt := func(node string, from int) driverFunc {
+		return func(ctx context.Context, call drivers.Call) error {
+			if call.Node == node && call.Number >= from {
+				return errors.New("the server was stopped")
+			}
+			return works(ctx, call)
+		}
+	}
+	failed := recording(2)
+	failed.Run = complains
+	unhealthy := func() map[cluster.Node]func(context.Context) error {
+		var calls atomic.Int64
+		return map[cluster.Node]func(context.Context) error{"n2": func(context.Context) error {
+			if calls.Add(1) > 1 {
+				return errors.New("unhealthy")
+			}
+			return nil
+		}}
+	}
+	suite, pass := []drivers.Driver{*checkOf(works)}, string(checker.AsClaimed)
+	for name, c := range map[string]struct {
+		plan drivers.Plan
+		want string
+	}{
+		"an unused node fails":     {drivers.Plan{Load: loadOf(failsAt("n3", 10)), Check: checkOf(works)}, "no recovery: n3 did not recover"},
+		"the first node fails":     {drivers.Plan{Load: loadOf(failsAt("n1", 10)), Check: checkOf(works)}, "no recovery: n1 did not recover"},
+		"a node never served":      {drivers.Plan{Load: loadOf(failsAt("n3", 0)), Check: checkOf(failsAt("n3", 0))}, pass},
+		"a checking load stays":    {drivers.Plan{Load: selfChecking(failsAt("n2", 0)), Width: 4}, pass},
+		"a slow first start":       {drivers.Plan{Load: loadOf(during(1, 2, blocks)), Check: checkOf(works)}, pass},
+		"a failed load's history":  {drivers.Plan{Once: failed}, "In the history"},
+		"a command hangs for good": {drivers.Plan{Parallel: []drivers.Driver{*checkOf(during(5, 100, blocks))}}, "no recovery"},
+		"a command hangs once":     {drivers.Plan{Parallel: []drivers.Driver{*checkOf(during(5, 5, blocks))}}, pass},
+		"a node stays unhealthy":   {drivers.Plan{Parallel: suite, Health: unhealthy()}, "no recovery: n2 was up before"},
+		"the last command runs":    {drivers.Plan{Parallel: suite, Health: unhealthy(), Check: checkOf(complains)}, "3 rows are missing"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				_, result, err := drive(t, c.plan, nil)
+				if got := outcomeOf(result, err) + fmt.Sprint(result.Violations); !strings.Contains(got, c.want) {
+					t.Errorf("got %q, want %q", got, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestParallelRunsAreSpread(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		recorded, _, err := drive(t, drivers.Plan{Load: loadOf(works), Width: 3, Check: checkOf(works)}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		runs := map[string]int{}
+		for _, o := range recorded.History.Operations {
+			runs[o.Node]++
+		}
+		if min(runs["n1"], runs["n2"], runs["n3"]) < 30 {
+			t.Errorf("the nodes got %v runs of 0.1 s in 4 s", runs)
+		}
+	})
+}
