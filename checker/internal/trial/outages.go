@@ -73,7 +73,7 @@ func longLapse(run *history.Run, at, limit time.Duration) (service.Lapse, bool) 
 	ledger := service.LedgerOf(run, at)
 	lapse := xslices.Find(ledger.Lapses(run.Members(at), at-limit), func(l service.Lapse) bool {
 		failedEarlier := ledger.Status(l.Scope, 0).Failures > l.Failures
-		return l.Kind != "" && l.State == service.NotServed && failedEarlier && l.Group != service.Runs
+		return l.Kind != "" && l.State == service.NotServed && failedEarlier && l.ServedBefore && l.Failures >= minUnanswered
 	})
 	return lapse, lapse.Kind != ""
 }
@@ -115,7 +115,7 @@ func hasLocks(run *history.Run) bool {
 // exampleError returns a clause with the last error of the outage, or "".
 func exampleError(run *history.Run, outage service.Outage) (clause string) {
 	for o := range run.History.Each() {
-		if o.Error == "" || !outage.Contains(o.Invoke) || outage.Key != "" && o.Key != outage.Key {
+		if o.Error == "" || !outage.Contains(o.Invoke) || clause != "" && o.Complete >= outage.To-service.Noticeable || outage.Key != "" && o.Key != outage.Key {
 			continue
 		}
 		if class, ok := service.ClassOf(o, run.Manifest.Kinds); ok && class == outage.Class {

@@ -48,7 +48,7 @@ func (w *Waiter) Watch(ctx context.Context) {
 	for concurrently.Sleep(ctx, pause) {
 		w.Load.Calibration.Ease(bound > 0 && !w.Load.Situation.Faulty() && slices.ContainsFunc(w.Ledger.Lapses(nil, w.lately()), timesOut))
 		w.Nodes.probe(ctx, xslices.Filter(w.Load.Members.Nodes(), func(node cluster.Node) bool {
-			return w.Nodes.isStarting(node) && (bound > 0 || w.Load.Recorder.Now()-w.Load.Situation.Restarted(node) >= pause)
+			return w.Nodes.isStarting(node) && (bound > 0 || w.Load.Recorder.Now()-w.Load.Situation.Restarted(node) >= time.Second)
 		}))
 	}
 }
