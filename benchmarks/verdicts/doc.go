@@ -4,6 +4,8 @@
 // expected verdict and counts follow from the store's record and the rules in the manual, never from the checker.
 // Where clients may be unable to tell what happened, a cell accepts each verdict that the rules permit.
 //
+// Package recovery has a second table, for systems that stop serving.
+//
 // The full tier runs a sample, and the nightly tier every cell. To run some of them:
 //
 //	RASHOMON_NIGHTLY_TESTS=1 go test ./benchmarks/verdicts -v -run 'TestMatrix/^lag$/^set$/^converges$'
