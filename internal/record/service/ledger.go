@@ -99,7 +99,7 @@ func NewLedger(leaderOnly bool) *Ledger {
 	return &Ledger{leaderOnly: leaderOnly, entries: map[Scope]*entry{}}
 }
 
-// LedgerOf returns the ledger of the operations that a run invoked before the given time.
+// LedgerOf returns the ledger of the operations that a run had completed by the given time.
 func LedgerOf(run *history.Run, until time.Duration) *Ledger {
 	l, warmUp := NewLedger(run.Manifest.LeaderOnly), run.PhaseBegins(history.Faults)
 	ordered := run.History.Unpacked() // A packed history is in the order of its keys.
@@ -108,7 +108,7 @@ func LedgerOf(run *history.Run, until time.Duration) *Ledger {
 			l.EndWarmUp(run.Manifest.Roles)
 			warmUp = history.Never
 		}
-		if o.Invoke < until {
+		if o.Complete <= until {
 			l.Observe(o, run.Manifest.Kinds, run.Manifest.Timeout)
 		}
 	}
