@@ -26,6 +26,12 @@ func (t *Trial) inTime() error {
 	return nil
 }
 
+// affordsFaults reports whether the test has time for a faults phase of that length.
+func (t *Trial) affordsFaults(length time.Duration) bool {
+	const margin = time.Second // inTime is asked later
+	return t.limits().Affords(margin + startReserve + t.Quiet + length + healReserve + t.Recovery)
+}
+
 // afterFaults is what a trial needs at least from the moment it heals the cluster.
 func (t *Trial) afterFaults() time.Duration {
 	return healReserve + t.Recovery + limits.ForFinalReads

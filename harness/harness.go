@@ -117,6 +117,8 @@ type Trial struct {
 	watched    bool             // for violations while it runs
 	replay     replaySource
 
+	idleObservers int // the first of the observers, for which the nodes have no connections
+
 	recordedAnomaly string // of the run that Rerun repeats
 	replaysRestart  bool   // whether the replayed events include a history.Restart
 
@@ -144,6 +146,8 @@ type Target struct {
 	// Lacks are operations that the system does not have, such as history.CompareAndSet. No
 	// workload asks for them.
 	Lacks []history.Kind
+	// NoCASOfMissingKeys keeps the register workload from sending a compare-and-set to a key that was never written.
+	NoCASOfMissingKeys bool
 	// TombstoneLifetime, if positive, is how long the system remembers a delete. A node that is away for longer
 	// may bring the data back, so hunts keep absences shorter.
 	TombstoneLifetime time.Duration

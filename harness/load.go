@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/observer"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -52,6 +53,9 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 	}
 	for i, generator := range Plan(t.Workload.Generators).generators(slices.Clone(w.all)) {
 		generator = w.counted(generator, 1)
+		if t.Target.NoCASOfMissingKeys {
+			generator = except(func(o history.Operation) bool { return marks.IsProbe(&o) }, generator)
+		}
 		if t.leavesKeysUnread() {
 			generator = except(w.unread.Skips, generator)
 		}
@@ -61,7 +65,10 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 		generator = markDeferrable(without(t.Target.Lacks, generator))
 		l.Generators = append(l.Generators, forLoad(throttled(l, variableRate(w.all[i].Rand, rate, generator))))
 	}
-	for i := len(w.all); i < t.Concurrency; i++ {
+	for range t.idleObservers {
+		l.Generators = append(l.Generators, forLoad(Each(nil)))
+	}
+	for i := len(l.Generators); i < t.Concurrency; i++ {
 		l.Generators = append(l.Generators, forLoad(observing(w.observers.Observer(i), func() string { return l.Members.Home(i) })))
 	}
 	if w.observers != nil {

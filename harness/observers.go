@@ -48,7 +48,7 @@ func (t *Trial) observerCount() int {
 
 // newObservers returns the trial's observers, or nil if it has none.
 func (t *Trial) newObservers(l *load.Load, unread *settle.Unread) *observer.Observers {
-	count, slots := t.observerCount(), len(t.layout.serving)
+	count, slots := t.observerCount()-t.idleObservers, len(t.layout.serving)
 	if count == 0 {
 		return nil
 	}

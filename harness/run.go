@@ -216,7 +216,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	if err := r.prepareDrivers(ctx); err != nil {
 		return err
 	}
-	sessions := r.clients.connectAll(ctx, r.members.Home)
+	sessions := r.clients.fitObservers(ctx, r.clients.connectAll(ctx, r.members.Home))
 	if r.leaders != nil && len(r.needs()) > 0 && !r.isVirtual() {
 		r.leaders.measure(ctx)
 	}

@@ -89,6 +89,9 @@ func (t *Trial) faultsForClaim() (Nemesis, time.Duration) {
 	if ok && t.Workload != nil {
 		adapted, extra := adaptable.ForClaim(t.Target.Claim.For(t.Workload.Name()))
 		if reflect.TypeOf(adapted) == reflect.TypeOf(t.Nemesis) { // a custom nemesis may only embed the method
+			if !t.affordsFaults(DefaultDuration + extra) {
+				extra = 0
+			}
 			return adapted, cmp.Or(t.Duration, DefaultDuration+extra)
 		}
 	}
@@ -117,7 +120,7 @@ func (t Trial) Longest() time.Duration {
 // limits returns the limits of the trial's waits. The warm-up may still change those that follow the client timeout.
 func (t *Trial) limits() limits.Limits {
 	return limits.Limits{
-		Requested: t.Timeouts, Claim: t.policy(), Virtual: t.isVirtual(), Deadline: t.deadline,
+		Requested: t.Timeouts, Claim: t.policy(), Virtual: t.isVirtual(), Deadline: t.deadline, Cutoff: caller.ArgsOf(t).Cutoff,
 		Start: t.startTimeout(), Client: t.Timeout, Final: t.finalTimeout(), Describe: t.describeTimeout,
 	}
 }

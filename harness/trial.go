@@ -170,8 +170,8 @@ func (t *Trial) complete(ctx context.Context) error {
 		return fmt.Errorf("trial: invalid rate %v (want operations per second, or a negative number for no limit)", t.Rate)
 	}
 	t.Quiet = cmp.Or(t.Quiet, 2*time.Second)
-	t.Nemesis, t.Duration = t.faultsForClaim()
 	t.Recovery = cmp.Or(t.Recovery, 3*time.Second)
+	t.Nemesis, t.Duration = t.faultsForClaim()
 	t.Timeout = cmp.Or(t.Timeout, defaultTimeout)
 	if min(t.Quiet, t.Duration, t.Recovery, t.Timeout) < 0 {
 		return errors.New("trial: the warm-up, duration, recovery and timeout must not be negative")

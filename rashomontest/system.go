@@ -109,6 +109,8 @@ type System struct {
 	// Known has findings that do not fail the test, each with the reason. A key is the "finding" row of a failure, such
 	// as "stale read after pause". Most seeds of a hunt avoid the events that these need.
 	Known map[string]string
+	// NoCASOfMissingKeys keeps the register workload from sending a compare-and-set to a key that was never written.
+	NoCASOfMissingKeys bool
 	// TombstoneLifetime, if positive, is how long the system remembers a delete. No node is kept away for longer.
 	TombstoneLifetime time.Duration
 	// IgnoreLogs are regular expressions for log lines that do not fail the test, such as a harmless recovered panic.
@@ -171,8 +173,9 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 		Name: s.name(), Ports: s.Ports, Services: s.services(), Program: s.program, Open: s.open,
 		Ready:      func(ctx context.Context, c cluster.Cluster) error { return s.ready(ctx, c, model) },
 		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, TombstoneLifetime: s.TombstoneLifetime, StartRestarts: s.StartRestarts,
-		Roles:    xslices.Map(s.Roles, Role.converted),
-		Defaults: harness.Defaults{Nodes: cmp.Or(s.Nodes, s.impliedNodes()), Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
+		NoCASOfMissingKeys: s.NoCASOfMissingKeys,
+		Roles:              xslices.Map(s.Roles, Role.converted),
+		Defaults:           harness.Defaults{Nodes: cmp.Or(s.Nodes, s.impliedNodes()), Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
 	}
 	if slices.ContainsFunc(s.roles(), func(r Role) bool { return s.as(r).Leader != nil }) {
 		target.Leaderships = s.leaderships

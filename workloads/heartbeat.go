@@ -14,7 +14,7 @@ func init() { heartbeat.For = heartbeatOf }
 func heartbeatOf(workload any) *heartbeat.Plan {
 	switch w := workload.(type) {
 	case Register:
-		return w.defaults().heartbeat()
+		return w.heartbeat()
 	case Set:
 		plan := onOneObject(readAll, func(value int64) history.Operation { return onElement(history.Add, value) })
 		plan.CostlyReads = w == Set{}
@@ -43,17 +43,27 @@ func onOneObject(read history.Operation, update func(value int64) history.Operat
 	}
 }
 
-// heartbeat gives each slot a key that follows those of the first generation, because clients may rely on the form of a key.
+// heartbeatIndex returns the index of a slot's key in the first generation, because clients may rely on the form of a key.
+// It follows the workload's keys, unless the user has chosen their number or life: the system may then have no others.
+func heartbeatIndex(slot, keys int, chosen bool) int {
+	if chosen {
+		return slot % keys
+	}
+	return keys + slot
+}
+
 func (r Register) heartbeat() *heartbeat.Plan {
+	chosen := r.Keys != 0 || r.KeyLife != 0
+	r = r.defaults()
 	if r.ReadPercent == 0 || r.ReadPercent+r.CompareAndSetPercent+r.DeletePercent >= 100 { // It must do without reads or writes.
 		return nil
 	}
 	return &heartbeat.Plan{
 		Update: func(slot int, value int64) history.Operation {
-			return history.Operation{Kind: history.Write, Key: registerKey(0, r.Keys+slot), Input: history.Ints(value)}
+			return history.Operation{Kind: history.Write, Key: registerKey(0, heartbeatIndex(slot, r.Keys, chosen)), Input: history.Ints(value)}
 		},
 		Read: func(slot int, _ string) history.Operation {
-			return history.Operation{Kind: history.Read, Key: registerKey(0, r.Keys+slot)}
+			return history.Operation{Kind: history.Read, Key: registerKey(0, heartbeatIndex(slot, r.Keys, chosen))}
 		},
 		OwnKeys: true, Registers: true,
 	}
@@ -102,7 +112,8 @@ const observedValues = 1_000_000_000
 
 func (t *Transactions) heartbeat() *heartbeat.Plan {
 	step := func(slot int, changes bool, value int64) history.Operation {
-		return transact([]MicroOp{{Does: t.does(changes), Key: t.key(0, t.keys()+slot), Value: value}})
+		index := heartbeatIndex(slot, t.keys(), t.Keys != 0 || t.WritesPerKey != 0)
+		return transact([]MicroOp{{Does: t.does(changes), Key: t.key(0, index), Value: value}})
 	}
 	return &heartbeat.Plan{
 		Update:  func(slot int, value int64) history.Operation { return step(slot, true, observedValues+value) },

@@ -4,15 +4,8 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
-
-// neverWritten is what a probe expects. A probe is a compare-and-set on a key that is probably missing. The value fits
-// in 32 bits, and is neither 0 nor -1, which some systems use for "missing" or "any".
-const neverWritten = 999_999_999
-
-func isProbe(o *history.Operation) bool {
-	return o.Kind == history.CompareAndSet && o.Input.Len() > 0 && o.Input.At(0) == neverWritten
-}
 
 // registerKnowledge is the value that any client last saw under each active key. A compare-and-set that expects
 // only what its own node has shown could always fail legally at a node that lags behind.
@@ -36,7 +29,7 @@ func (k *registerKnowledge) learn(operation *history.Operation, generation int) 
 		k.values, k.generation, k.probed = map[string]int64{}, generation, false
 	}
 	switch {
-	case operation == nil || !isProbe(operation):
+	case operation == nil || !marks.IsProbe(operation):
 	case operation.Answered():
 		k.probeBalance++
 	case operation.Outcome == history.Info:
@@ -59,7 +52,7 @@ func (k *registerKnowledge) expected(key string, mayProbe bool) (value int64, ok
 		return 0, false
 	}
 	k.probed = true
-	return neverWritten, true
+	return marks.NeverWritten, true
 }
 
 // seen returns the value that the operation left or found.

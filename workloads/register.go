@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
@@ -141,7 +142,7 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 		if !ok {
 			return history.Operation{Kind: history.Read, Key: key}, true // to have something to expect
 		}
-		if old == neverWritten {
+		if old == marks.NeverWritten {
 			turn.At = turn.Now // before a write gets there
 		} else if creates && known.races.takeExisting(generation(turn)) {
 			return create(key, fresh()), true
@@ -290,7 +291,7 @@ func compared(written bool, err error) (history.Value, error) {
 func withoutProbeOutputs(invoke harness.Invoke) harness.Invoke {
 	return func(ctx context.Context, operation history.Operation) (history.Value, error) {
 		output, err := invoke(ctx, operation)
-		if !isProbe(&operation) {
+		if !marks.IsProbe(&operation) {
 			return output, err
 		}
 		if unparsed, ok := errors.AsType[*corrupt.Error](err); ok {

@@ -57,6 +57,7 @@ type file struct {
 	Workloads       []string          `json:"workloads,omitempty" jsonschema:"workloads that the client program supports (default: all except kv, watch and lease)"`
 	RequestFields   []string          `json:"request-fields,omitempty" jsonschema:"optional input fields of kv and watch that the client program implements: limit, count_only, revision, progress (default: none)"`
 	Implements      []history.Kind    `json:"implements,omitempty" jsonschema:"optional operations that the client program supports: delete and remove, which hunts then use, and create-if-absent, which every register trial then uses (default: none)"`
+	CASMissingKeys  *bool             `json:"cas-missing-keys,omitempty" jsonschema:"whether the register workload also sends compare-and-sets to keys that were never written (default: true)"`
 	Lacks           []history.Kind    `json:"lacks,omitempty" jsonschema:"operations that the client program does not support; only cas is allowed"`
 	Environment     map[string]text   `json:"environment,omitempty" jsonschema:"environment variables of each node"`
 	Files           map[string]text   `json:"files,omitempty" jsonschema:"files to write into a node's directory before each start, as a map from name to content"`

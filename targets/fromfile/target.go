@@ -64,6 +64,7 @@ func Target(word string) (harness.Target, error) {
 	}
 	target.NoFailover, target.LeaderOnly = f.Failover != nil && !*f.Failover, f.LeaderOnly
 	target.Probe, target.Sometimes = s.probe(), f.Logs.sometimes()
+	target.NoCASOfMissingKeys = f.CASMissingKeys != nil && !*f.CASMissingKeys
 	target.TombstoneLifetime = time.Duration(f.Tombstones)
 	target.Maintenance = s.maintenance()
 	if target.Faults = s.faults(); len(f.Prepare) > 0 {

@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // candidate is told by the nodes of the operations; a lost commit by any, for any may
@@ -37,6 +38,16 @@ func created(o *history.Operation) bool {
 	return o.Kind == history.CreateIfAbsent && o.Outcome != history.Fail
 }
 
+// writtenBefore reports whether an operation had left or found a value under the key when o was invoked.
+func writtenBefore(run *history.Run, o *history.Operation) bool {
+	for other := range run.History.Each() {
+		if other.Key == o.Key && other.Outcome == history.OK && other.Complete < o.Invoke && other.Input.Len()+other.Output.Len() > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func (c confirmed) text(t sentence.Teller) string {
 	o := c.told[0]
 	switch c.anomaly {
@@ -50,6 +61,9 @@ func (c confirmed) text(t sentence.Teller) string {
 	case anomaly.PhantomRead:
 		if created(o) || o.Kind == history.Read && o.Output.Len() == 0 {
 			return t.Dated(o) + ", but it had an initial value and no delete had been invoked"
+		}
+		if marks.IsProbe(o) && c.told[1] == nil && !writtenBefore(t.Run, o) {
+			return t.Dated(o) + ", but the key was never written before; " + marks.WithoutProbes
 		}
 		return t.Phantom(o, c.told[1])
 	case anomaly.DoubleSwap:

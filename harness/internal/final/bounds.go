@@ -9,11 +9,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
-// hasTimeFor reports whether a wait leaves time for the final reads before the test's deadline.
-func (f Reads) hasTimeFor(wait time.Duration) bool {
-	return f.Limits.Virtual || f.Limits.Fits(wait, limits.ForFinalReads)
-}
-
 // OutlastBounds waits until the final reads can break the claim's bounds. The first updates must have been acknowledged
 // by the given time. restarts says whether all nodes will be restarted after the reads.
 func (f Reads) OutlastBounds(ctx context.Context, firstUpdates time.Duration, restarts bool) {
@@ -21,7 +16,11 @@ func (f Reads) OutlastBounds(ctx context.Context, firstUpdates time.Duration, re
 	if restarts { // which would otherwise excuse the loss of the last updates
 		wait = max(wait, f.Limits.Outlasted(guarantee.FaultsApart))
 	}
-	if wait <= 0 || !f.hasTimeFor(wait) {
+	if wait <= 0 {
+		return
+	}
+	if !f.Limits.Affords(wait) {
+		f.Logf("not waiting %v to test the claimed bound; increase go test's -timeout", wait.Round(time.Second))
 		return
 	}
 	if wait > limits.Silence && !f.Limits.Virtual {
@@ -40,7 +39,7 @@ func (f Reads) boundsPassed(since time.Duration, disagree bool) (passed time.Dur
 		resumed, _ := f.Load.Situation.TCPResumed()
 		passed = max(passed, max(since, resumed)+bound)
 	}
-	if !f.hasTimeFor(passed - f.Load.Recorder.Now()) {
+	if !f.Limits.Affords(passed - f.Load.Recorder.Now()) {
 		return 0
 	}
 	return passed

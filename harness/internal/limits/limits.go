@@ -50,6 +50,8 @@ type Limits struct {
 	Claim     policy.Policy
 	Virtual   bool      // whether the world has virtual time
 	Deadline  time.Time // zero if there is none
+	// Cutoff is when the trial will be interrupted, or zero. Unlike a Deadline, it shortens nothing that a verdict needs.
+	Cutoff time.Time
 
 	Start  time.Duration // for a node to start
 	Client time.Duration // for one operation
@@ -69,6 +71,12 @@ func (l Limits) AtMost(budget, reserve time.Duration) time.Duration {
 
 // Fits reports whether a wait leaves the reserve before the deadline.
 func (l Limits) Fits(wait, reserve time.Duration) bool { return l.AtMost(wait, reserve) >= wait }
+
+// Affords reports whether a wait that the trial can do without leaves time for the final reads.
+func (l Limits) Affords(wait time.Duration) bool {
+	l.Deadline = cmp.Or(l.Deadline, l.Cutoff)
+	return l.Virtual || l.Fits(wait, ForFinalReads)
+}
 
 // Settle is how long the final reads are repeated without progress, unless the claim needs longer.
 func (l Limits) Settle() time.Duration { return cmp.Or(l.Requested.Settle, settle.DefaultTimeout) }

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // A call is one try of an operation. One goroutine runs it and another may abandon it. The first to
@@ -108,9 +109,17 @@ func (u *UnkeyedError) Error() string {
 // guard is like Guard.Recover, but describes the call only if it panics.
 func (c *call) guard(err *error) {
 	if value := recover(); value != nil {
-		what := fmt.Sprintf("a client call (%s %s via %s)", c.operation.Kind, c.operation.Key, c.operation.Node)
-		*err = c.seat.load.Guard.Panicked(what, value)
+		*err = c.seat.load.Guard.Panicked(DescribeCall(&c.operation), value)
 	}
+}
+
+// DescribeCall names the client call of an operation.
+func DescribeCall(o *history.Operation) string {
+	what := fmt.Sprintf("%s %s via %s", o.Kind, o.Key, o.Node)
+	if marks.IsProbe(o) {
+		what += ", which tests a key that was never written; " + marks.WithoutProbes
+	}
+	return "a client call (" + what + ")"
 }
 
 // adopt gives the session to the seat, unless the call has been abandoned.

@@ -35,6 +35,9 @@ func Among(clientsPerNode int) int {
 	return 0
 }
 
+// Within returns how many observers a node has if it has connections for only so many, fewer than PerNode.
+func Within(connections int) int { return min(max(connections, 0), PerNode/2) }
+
 // Config is what the observers need of a trial.
 type Config struct {
 	Plan *heartbeat.Plan

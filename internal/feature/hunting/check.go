@@ -253,7 +253,8 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	if err := c.relayProgress(options.Progress); err != nil {
 		return nil, err
 	}
-	assignment, err := c.id.Assign(c.t.TempDir(), c.progressFile)
+	cutoff, _ := ctx.Deadline()
+	assignment, err := c.id.Assign(c.t.TempDir(), c.progressFile, cutoff.UTC())
 	if err != nil {
 		return nil, err
 	}

@@ -36,6 +36,7 @@ func (c *checkCall) asWorker() (result Result, isWorker bool) {
 		c.runNode(flag.Arg(flag.NArg() - 1))
 	}
 	c.progressFile = c.assigned.Progress
+	caller.ArgsOf(&c.trial).Cutoff = c.assigned.Cutoff
 	worker.ServeTest(c.t, c.resolve)
 	return result, true
 }

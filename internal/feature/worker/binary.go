@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -191,7 +192,7 @@ func Test(ctx context.Context, call caller.Call, packageDir string, virtual bool
 	}
 	remove = func() { os.RemoveAll(dir) }
 	_ = gobuild.Share() // A worker that needs the cache reports why it cannot be opened.
-	assignment, err := call.Assign(dir, "")
+	assignment, err := call.Assign(dir, "", time.Time{})
 	if err != nil {
 		return binary, remove, err
 	}

@@ -3,6 +3,8 @@
 package caller
 
 import (
+	"time"
+
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -15,6 +17,9 @@ type Args struct {
 	Call       Call             // zero unless a Go test runs the trial
 	OfSystem   bool             // the user wrote a rashomontest.System, so advice names its fields
 	Temporary  bool             // the run directory will be moved or removed, so errors do not refer the user to it
+
+	// Cutoff, if not zero, is when the test that has started this worker will interrupt it.
+	Cutoff time.Time
 
 	// MayLackDeletes means that a hunt may have set Deletes without knowing whether the client offers them.
 	MayLackDeletes bool

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/project"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
@@ -53,7 +54,8 @@ type Assignment struct {
 	Version  int
 	Call     Call
 	Results  map[string]json.RawMessage
-	Progress string // a file to which the worker appends its progress, if any
+	Progress string    // a file to which the worker appends its progress, if any
+	Cutoff   time.Time `json:",omitzero"` // as in Args
 }
 
 // calls records the calls of this process's running tests.
@@ -115,10 +117,10 @@ func (c Call) Remember(result any) {
 }
 
 // Assign writes the call's assignment to a directory, and returns the environment variable that names it.
-func (c Call) Assign(dir, progress string) (variable string, err error) {
+func (c Call) Assign(dir, progress string, cutoff time.Time) (variable string, err error) {
 	calls.Lock()
 	defer calls.Unlock()
-	a := Assignment{Version: 1, Call: c, Results: map[string]json.RawMessage{}, Progress: progress}
+	a := Assignment{Version: 1, Call: c, Results: map[string]json.RawMessage{}, Progress: progress, Cutoff: cutoff}
 	for key, result := range calls.results {
 		if a.Results[key], err = json.Marshal(result); err != nil {
 			return "", err

@@ -11,7 +11,7 @@ type Plan struct {
 	Update func(slot int, value int64) history.Operation
 	// Read returns a read of that data through a node.
 	Read func(slot int, node string) history.Operation
-	// OwnKeys means that each slot has data of its own, which the workload's final reads do not cover.
+	// OwnKeys means that each slot has a key, which the workload's final reads may not cover.
 	OwnKeys bool
 	// Registers means that any key of the workload can be read and written again.
 	Registers bool
