@@ -27,6 +27,16 @@ var ofDrivers = Model{
 // checkDrivers adds the violations that the runs of drivers show, and returns the promise as it stands without those.
 func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driverrun.Run, options Options) Promise {
 	promise, checks := pending(claims.Driven), 0
+	// The harness repeats a failed check once if it has moved the load to other nodes, whose updates may be late.
+	if n := len(runs); n > 1 && runs[n-2].Purpose == driverrun.Check && runs[n-2].Failed() {
+		first, second := runs[n-2], runs[n-1]
+		runs = slices.Clone(runs[:n-1])
+		if second.Succeeded() {
+			runs[n-2] = second
+			r.Warnings = append(r.Warnings, fmt.Sprintf("The check passed only after %s more for the nodes to settle (--settle-timeout). At first it failed: %s.",
+				sentence.Seconds(second.Invoke-first.Complete), sentence.OneLine(first.Problem())))
+		}
+	}
 	for _, d := range runs {
 		if d.Recorded { // Its history may be incomplete, so it cannot pass.
 			r.checkRecorded(ctx, run, d, options)

@@ -62,9 +62,6 @@ func (r *run) assemble() {
 // assembleLoad creates the load and the components that follow it.
 func (r *run) assembleLoad(sessions []*load.Session) {
 	r.pacer = &faultPacer{trial: r.Trial, plannedQuiet: r.Quiet}
-	if r.Timeouts.Failover == 0 {
-		r.pacer.recoveryTimeout = r.recoveryTimeout
-	}
 	config := load.Config{
 		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate, Secrets: r.secrets,
 		Calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),
@@ -101,4 +98,7 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 		Logs:  logsIn(r.files), Elected: r.Target.Elected, Logf: r.tell,
 	}
 	r.pacer.recovery = r.recovery
+	if r.Timeouts.Failover == 0 {
+		r.pacer.recoveryTimeout = r.recovery.Patience
+	}
 }

@@ -74,6 +74,7 @@ func (r *run) prepareDrivers(ctx context.Context) (err error) {
 		Cluster: clientSide{r.members}, Serving: r.members.Serving, Guard: r.guard, Secrets: r.secrets, Dir: r.files, Tally: r.tally,
 		Seed: r.Seed, Random: random(r.Seed, driversStream), Rate: r.Rate, LeaderOnly: r.Target.LeaderOnly, Logf: r.tell,
 		StartTimeout: r.limits().AtMost(r.startTimeout(), limits.ForClosing), Recovery: r.Recovery, Bound: r.policy().Bound(guarantee.LongFault),
+		Settle: r.limits().Cache(),
 	})
 	if err == nil {
 		err = r.drivers.Prepare(ctx)
@@ -99,7 +100,7 @@ type source struct {
 
 // startDrivers starts the drivers, if there are any, and chooses the trial's source.
 func (r *run) startDrivers(ctx context.Context, w *workers) source {
-	recording := driving.Recording{Recorder: r.recorder, NewProcess: r.load.NewProcess}
+	recording := driving.Recording{Recorder: r.recorder, NewProcess: r.load.NewProcess, Faulty: r.load.Situation.Faulty}
 	s := source{kinds: r.kinds, quick: true, pinned: true, calibrate: r.calibrate, serves: r.load.Serves, updated: r.load.Updated}
 	s.finish = func(ctx, clean context.Context, healed time.Duration) error {
 		return r.finishClients(ctx, clean, healed, w)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
@@ -35,7 +36,9 @@ func (r Role) checkHealth(ctx context.Context, g *guard.Guard, c cluster.Cluster
 func (s *starter) awaitHealth(ctx context.Context) error {
 	for i, role := range s.trial.Target.Roles {
 		healthy := s.trial.layout.stages[i]
-		healthy.ready = func(ctx context.Context, c cluster.Cluster) error {
+		healthy.ready = func(_ context.Context, c cluster.Cluster) error {
+			ctx, cancel := context.WithTimeout(ctx, recovery.HealthTimeout)
+			defer cancel()
 			return concurrently.Each(healthy.nodes, func(node cluster.Node) error { return role.checkHealth(ctx, s.guard, c, node) })
 		}
 		if role.Health == nil {

@@ -159,3 +159,54 @@ func TestParallelRunsAreSpread(t *testing.T) {
 		}
 	})
 }
+
+// Unless the faults wait, the node is back before the recovery timeout at the end of the trial has passed.
+func TestARestartWaitsForAStuckNode(t *testing.T) {
+	for length, want := range map[time.Duration]checker.Conformance{20 * time.Second: checker.AsClaimed, 80 * time.Second: checker.NotAsClaimed} {
+		synctest.Test(t, func(t *testing.T) {
+			s, stuck := &store{}, time.Now().Add(1500*time.Millisecond)
+			s.around = func(_ context.Context, node, _ string, do func()) error {
+				if since := time.Since(stuck); node == "n3" && since > 0 && since < length {
+					return errors.New("circuit open")
+				}
+				do()
+				return nil
+			}
+			recorded, result := run(t, s, func(trial *harness.Trial) {
+				trial.World = killableWorld{}
+				trial.Nemesis, trial.Duration, trial.Rate = nemesis.Kills("n1"), 0, 100
+			})
+			expectOutcome(t, recorded, result, want, "")
+		})
+	}
+}
+
+func TestTheCheckAllowsForRunsAtOtherNodes(t *testing.T) {
+	for lag, want := range map[time.Duration]checker.Conformance{10 * time.Second: checker.AsClaimed, forGood: checker.NotAsClaimed} {
+		synctest.Test(t, func(t *testing.T) {
+			var replicated time.Time // when n1 will have all updates
+			load := func(ctx context.Context, call drivers.Call) error {
+				if call.Node != "n1" {
+					replicated = time.Now().Add(lag)
+				}
+				return works(ctx, call)
+			}
+			check := func(ctx context.Context, call drivers.Call) error {
+				if time.Now().Before(replicated) {
+					return complains(ctx, call)
+				}
+				return nil
+			}
+			recorded, result, err := drive(t, drivers.Plan{Load: loadOf(load), Check: checkOf(check)}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			expectOutcome(t, recorded, result, want, "3 rows are missing")
+		})
+	}
+}
+
+// A killableWorld accepts kills, which have no effect.
+type killableWorld struct{ memoryWorld }
+
+func (killableWorld) Supports(context.Context, cluster.Fault) error { return nil }

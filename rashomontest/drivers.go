@@ -24,7 +24,8 @@ type Drivers struct {
 	// Load is tried without faults, repeated during them, and afterwards until it succeeds. During the faults, its error
 	// means that it may have done any part of its work.
 	Load func(context.Context, DriverRun) error
-	// Check runs once, after recovery. Its error is a violation.
+	// Check runs once, after recovery. Its error is a violation. If a quick Load has used several nodes, a failed Check
+	// is repeated once after the settle timeout, because replication may be late.
 	Check func(context.Context, DriverRun) error
 	// LoadChecksItself makes every error of Load a violation, and also a run that does not end after the faults.
 	LoadChecksItself bool

@@ -46,7 +46,7 @@ func (r *recovery) checkOutages() {
 			return
 		}
 		if lapse, found := longLapse(run, min(w.To, end), limit); found && w.To < end {
-			add("", w.To, describeKind(lapse, fmt.Sprintf(" in the %v without faults before %s", limit, sentence.Seconds(w.To))))
+			add("", min(lapse.Last.From, w.To-1), describeKind(lapse, fmt.Sprintf(" in the %v without faults before %s", limit, sentence.Seconds(w.To))))
 			return
 		}
 	}
@@ -68,14 +68,15 @@ func (r *recovery) checkOutages() {
 	}
 }
 
-// longLapse returns a kind of request that had been failing for longer than the limit at the given time.
+// longLapse returns a node or a kind of request that had been failing for longer than the limit at the given time.
 func longLapse(run *history.Run, at, limit time.Duration) (service.Lapse, bool) {
 	ledger := service.LedgerOf(run, at)
 	lapse := xslices.Find(ledger.Lapses(run.Members(at), at-limit), func(l service.Lapse) bool {
 		failedEarlier := ledger.Status(l.Scope, 0).Failures > l.Failures
-		return l.Kind != "" && l.State == service.NotServed && failedEarlier && l.ServedBefore && l.Failures >= minUnanswered
+		stuck := l.Group == service.Any && ledger.NodeFails(l.Node, service.Span{To: at - limit})
+		return (l.Kind != "" || stuck) && l.State == service.NotServed && failedEarlier && l.ServedBefore && l.Failures >= minUnanswered
 	})
-	return lapse, lapse.Kind != ""
+	return lapse, lapse.State == service.NotServed
 }
 
 // firstLongOutage looks for an outage of all nodes, and then for a node whose reads hung. A node that refuses requests

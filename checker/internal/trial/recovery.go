@@ -85,6 +85,9 @@ func (r *recovery) excused(node string) bool {
 
 func (r *recovery) violate(format string, args ...any) {
 	advice := raiseRecovery
+	if r.wait.Mode == service.HealthMode {
+		advice = " If it needs longer, raise --recovery-timeout, or --start-timeout if it was restarted."
+	}
 	for _, node := range r.wait.Nodes {
 		if listening, probed := r.wait.Listening[node]; probed && !listening && r.run.Manifest.Timeouts.Recovery == 0 {
 			advice = " A port of " + node + " was closed; if it needs longer to start, raise --start-timeout."
@@ -199,6 +202,9 @@ func (r *recovery) checkKind(l service.Lapse) {
 // describeKind returns a sentence without its period. When begins with a space.
 func describeKind(l service.Lapse, when string) string {
 	who, problem := cmp.Or(l.Node, "The system"), sentence.OneLine(l.Last.Error)
+	if l.Kind == "" {
+		return fmt.Sprintf("%s did not recover: it had served before, but answered none of %d requests%s; example error: %s", who, l.Failures, when, problem)
+	}
 	if l.Group == service.Runs {
 		return fmt.Sprintf("%s did not recover: the driver %q, which must also work on what a failed run has left behind, failed %s in a row%s, the last with %s",
 			who, l.Kind, sentence.Several(l.Failures, "time"), when, problem)

@@ -50,19 +50,26 @@ func (r *Runner) use(node cluster.Node) (end func(succeeded bool)) {
 	}
 }
 
-// next returns the node for a run of the load. One that works everywhere is spread if it runs in parallel. After the
-// faults, it visits each node until that has served it.
+// next returns the node for a run of the load. One that works everywhere is spread if it runs in parallel. Between the
+// faults it returns to the nodes where it has failed, and after them it visits each node until that has served it.
 func (r *Runner) next() cluster.Node {
 	nodes := []cluster.Node{r.home()}
 	if r.healedAt.Load() > 0 {
 		nodes = append(r.unvisited(r.Serving()), nodes...)
 	} else if r.Everywhere && r.plan.Width > 1 {
 		nodes = r.Serving()
+	} else if r.Everywhere && !r.recording.Faulty() {
+		nodes = append(xslices.Filter(r.Serving(), func(node cluster.Node) bool { return r.failures(node) > 0 }), nodes...)
 	}
 	a := &r.addresses
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.MinFunc(nodes, func(x, y cluster.Node) int { return cmp.Or(a.running[x]-a.running[y], a.ended[x].Compare(a.ended[y])) })
+}
+
+// failures counts the runs that have failed at a node since the last one succeeded there.
+func (r *Runner) failures(node cluster.Node) int {
+	return r.Ledger.Status(service.Scope{Node: node, Group: service.Any}, 0).Failures
 }
 
 // unvisited returns those of the nodes, besides the home, that still have to serve the load after the faults.

@@ -50,6 +50,8 @@ type Config struct {
 	LeaderOnly bool
 	// StartTimeout limits the wait for a first load to succeed, and Recovery is the length of the recovery phase.
 	StartTimeout, Recovery time.Duration
+	// Settle is how long an update may take to reach another node.
+	Settle time.Duration
 	// Bound is the claimed limit on outages, or 0.
 	Bound time.Duration
 	Logf  func(format string, args ...any)
@@ -60,6 +62,8 @@ type Recording struct {
 	Recorder *history.Recorder
 	// NewProcess returns the number of a process that no client will have.
 	NewProcess func() int
+	// Faulty reports whether a fault is in effect.
+	Faulty func() bool
 	// Completed, if not nil, receives every run that has ended.
 	Completed func(*history.Operation)
 }
@@ -178,10 +182,13 @@ func (r *Runner) repeat(ctx, starting context.Context, all []drivers.Driver, par
 
 // load runs a driver before the end of the faults.
 func (r *Runner) load(ctx context.Context, d *drivers.Driver) driverrun.Run {
-	if r.Bound > 0 && r.Quick && !d.Checks && len(r.Serving()) > 1 { // Only another node can show whether a hang is an outage.
+	node := r.next()
+	if failures := r.failures(node); failures > 0 && node != r.home() { // A node that hangs must not hold up the load.
+		d = r.hurried(*d, time.Duration(failures)*time.Second)
+	} else if r.Bound > 0 && r.Quick && !d.Checks && len(r.Serving()) > 1 { // Only another node can show whether a hang is an outage.
 		d = r.hurried(*d, r.Bound/time.Duration(len(r.Serving())))
 	}
-	run := r.call(ctx, d, driverrun.Load, r.next())
+	run := r.call(ctx, d, driverrun.Load, node)
 	if run.Outcome == history.Info && r.plan.Load == nil { // A repeated load has a later run that succeeds.
 		r.unended.CompareAndSwap(nil, new(fmt.Sprintf("%s did not finish (%s)", d.Name, run.Error)))
 	}
@@ -261,11 +268,17 @@ func (r *Runner) Check(ctx context.Context, unrecovered error) {
 	case r.plan.Check == nil || ctx.Err() != nil:
 	case obstacle == nil:
 		concurrently.Sleep(ctx, r.untilReplicated())
-		r.call(ctx, r.plan.Check, driverrun.Check, r.home())
+		home := r.home()
+		if r.call(ctx, r.plan.Check, driverrun.Check, home).Failed() && r.Everywhere {
+			r.Logf("the check has failed; repeating it in %v, in case the load's runs at other nodes were not replicated yet …", r.Settle)
+			if concurrently.Sleep(ctx, r.Settle) {
+				r.call(ctx, r.plan.Check, driverrun.Check, home)
+			}
+		}
 	default:
 		o := history.Operation{Kind: history.DriverRun, Key: r.plan.Check.Name, Input: history.JSON(driverrun.Input{Purpose: driverrun.Check, Checks: true})}
 		complete := r.invoke(&o)
-		o.Outcome, o.Error = history.Fail, "was left out, because "+obstacle.Error()
+		o.Outcome, o.Error = history.Fail, "it was left out, because "+obstacle.Error()
 		complete()
 	}
 }

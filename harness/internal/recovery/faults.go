@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -17,15 +18,34 @@ import (
 // provenFailures is the number of failures of one kind of request for which the faults wait. Fewer may be conflicts.
 const provenFailures = 6
 
+// stuckAfter is how long a node must have served nothing before a restart waits for it. It outlasts an ordinary fault.
+const stuckAfter = 3 * time.Second
+
+// Patience returns how long after a fault the cluster may take to serve. A health check may show that it is still starting.
+func (w *Waiter) Patience() time.Duration {
+	starts := func(node cluster.Node) bool { return w.Nodes.Health(node) != nil && w.Nodes.isStarting(node) }
+	if w.Limits.Requested.Recovery == 0 && slices.ContainsFunc(w.Load.Members.Nodes(), starts) {
+		return w.Limits.Start + w.Timeout()
+	}
+	return w.Timeout()
+}
+
 // Recovered reports whether every node has served since the last fault.
 func (w *Waiter) Recovered() bool {
 	healed := w.Load.Situation.LastHealed()
 	return w.Ledger.Served(service.Scope{Group: service.Any}, healed) && !w.basics(healed).waits
 }
 
-// Undecided reports whether another fault could hide a violation: one kind of request keeps failing while others are
-// served, or the cluster has an outage that may break a claimed bound.
-func (w *Waiter) Undecided() bool {
+// Undecided reports whether the next fault could hide a violation: one kind of request keeps failing while others are
+// served, a restart could cure a node that has stopped serving, or the cluster has an outage that may break a claimed bound.
+func (w *Waiter) Undecided(next history.Event) bool {
+	isStuck := func(node cluster.Node) bool {
+		sinceRestart := service.Span{From: w.Load.Situation.Restarted(node), To: w.Load.Recorder.Now() - stuckAfter}
+		return w.Nodes.mustServe(node) && w.Ledger.NodeFails(node, sinceRestart)
+	}
+	if next.Of().Ends && !w.Load.LeaderOnly && slices.ContainsFunc(w.Load.Serving(), isStuck) {
+		return true
+	}
 	bounded := w.Limits.Outlasted(guarantee.LongFault) > 0
 	since := max(w.Load.Situation.LastHealed(), w.lately())
 	if bounded && slices.ContainsFunc(w.Ledger.Lapses(nil, since), func(l service.Lapse) bool { return l.State == service.NotServed }) {

@@ -161,11 +161,20 @@ func (w *Waiter) Await(ctx context.Context, healed time.Duration) {
 
 // AwaitDrivers is like Await for drivers, which try calls once more at the given nodes. It returns an error if they still fail.
 func (w *Waiter) AwaitDrivers(ctx context.Context, ledger *service.Ledger, healed time.Duration, try func([]cluster.Node)) error {
-	s, ok := w.await(ctx, healed, w.Load.Recorder.Now()-healed+w.Timeout(), func() (shortfall, bool) {
+	observe := func() (shortfall, bool) {
 		nodes := xslices.Filter(w.Load.Serving(), w.Nodes.mustServe)
 		try(nodes)
 		return w.shortfallOf(ledger.Lapses(nodes, healed), healed), true
-	})
+	}
+	s, ok := w.await(ctx, healed, w.Load.Recorder.Now()-healed+w.Timeout(), observe)
+	// While the load works elsewhere, a restarted node has the start timeout to serve it, as it had before the trial.
+	warmsUp := func(node cluster.Node) bool {
+		restarted := w.Load.Situation.Restarted(node)
+		return restarted > 0 && !ledger.Served(service.Scope{Node: node, Group: service.Any}, restarted)
+	}
+	if ok && w.Limits.Requested.Recovery == 0 && slices.ContainsFunc(s.nodes, warmsUp) {
+		s, ok = w.await(ctx, healed, w.Limits.Start, observe)
+	}
 	if ok {
 		w.record(ctx, s, healed, driverrun.WaitMode)
 	}
@@ -199,7 +208,7 @@ func (w *Waiter) record(ctx context.Context, s shortfall, since time.Duration, m
 	now := w.Load.Recorder.Now()
 	add := func(event history.Event) {
 		event.Type, event.Time, event.Took, event.Reason = history.Unserved, now, now-since, w.excuse(s)
-		if event.Reason == "" && len(event.Nodes) > 0 {
+		if event.Reason == "" && event.Mode != service.HealthMode && len(event.Nodes) > 0 {
 			event.Listening = listening.OfUnserved(ctx, w.Load.Members, event.Nodes, w.Nodes.Ports)
 		}
 		w.Fail()

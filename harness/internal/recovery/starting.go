@@ -16,8 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
-// healthTimeout limits one health check.
-const healthTimeout = 30 * time.Second
+// HealthTimeout limits one health check.
+const HealthTimeout = 30 * time.Second
 
 var errClosed = errors.New("it accepts no connections")
 
@@ -66,7 +66,7 @@ func (n *Nodes) Survey(ctx context.Context, nodes []cluster.Node, warm <-chan st
 
 // check runs the node's health check, or else tries its ports.
 func (n *Nodes) check(ctx context.Context, node cluster.Node) error {
-	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
+	ctx, cancel := context.WithTimeout(ctx, HealthTimeout)
 	defer cancel()
 	if health := n.Health(node); health != nil {
 		return health(ctx)

@@ -32,7 +32,7 @@ type Purpose string
 const (
 	Load     Purpose = "load"     // before and during the faults
 	Recovery Purpose = "recovery" // after the faults, until one succeeds
-	Check    Purpose = "check"    // once, at the end
+	Check    Purpose = "check"    // at the end
 )
 
 // An Input is what a run was to do.

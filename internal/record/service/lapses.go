@@ -12,6 +12,9 @@ import (
 // The workload has then stopped sending it, or it only gets proper refusals.
 const expectedRequests = 30
 
+// askedWithin is for how many answers to other requests a kind is awaited that has not been sent since the faults.
+const askedWithin = 50
+
 // A Lapse is a scope that should be served again, and has not been.
 type Lapse struct {
 	Scope
@@ -96,13 +99,14 @@ func (l *Ledger) kindLapse(s Scope, since time.Duration) (_ Lapse, found bool) {
 	lapse, e, around := l.lapse(s, since), l.find(s), l.around(s)
 	switch {
 	case len(e.failures) == 0:
-		return lapse, false
+		unasked := s.Node == "" && s.Group != Runs && lapse.ServedBefore && e.answered() < since
+		return lapse, unasked && around.answers-e.aroundAsked < askedWithin && l.servesOthers(s, since)
 	case s.Group == Runs: // They are few and long, so one that hung since before the healing counts.
 		lapse.State = NotServed
 		return lapse, s.Node != "" || !l.servedAtSome(s, since)
 	case lapse.State == Served || !lapse.ServedBefore || !l.servesOthers(s, since):
 		return lapse, false
-	case (around.requests-e.aroundRequests)*e.requests > expectedRequests*around.requests:
+	case (around.answers-e.aroundFailed)*e.answers > expectedRequests*around.answers:
 		return lapse, false
 	case min(e.isolated, lapse.Failures) < minFailures:
 		lapse.State = NotObserved
@@ -128,6 +132,16 @@ func (l *Ledger) KindFails(nodes []string, times int) bool {
 		}
 	}
 	return false
+}
+
+// NodeFails reports whether a node that must serve last did so during the span, and has failed ever since. One that
+// refuses requests may do so by design.
+func (l *Ledger) NodeFails(node string, lastServed Span) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	e := l.find(Scope{node, Any, ""})
+	fails := len(e.failures) >= minFailures && e.last.Reply != serving.Refused
+	return fails && l.roles.peers[node] && lastServed.Contains(e.served)
 }
 
 // servesOthers reports whether another kind of the scope's group has been served, and still is.

@@ -89,14 +89,14 @@ type entry struct {
 	last, refusal               Failure
 
 	// These compare the failures with the requests around them: the other group of the node, or the kind's own group.
-	aroundServed   time.Duration // at the last failure
-	aroundRequests int           // at the last failure
-	isolated       int           // failures since served that were separated by such service
+	aroundServed              time.Duration // at the last failure
+	aroundFailed, aroundAsked int           // their answers by the last failure, and by the last request
+	isolated                  int           // failures since served that were separated by such service
 }
 
 // NewLedger returns an empty ledger. If only the leader serves, no particular node has to.
 func NewLedger(leaderOnly bool) *Ledger {
-	return &Ledger{leaderOnly: leaderOnly, entries: map[Scope]*entry{}}
+	return &Ledger{leaderOnly: leaderOnly, entries: map[Scope]*entry{}, roles: roles{peers: map[string]bool{}}}
 }
 
 // LedgerOf returns the ledger of the operations that a run had completed by the given time.
@@ -132,11 +132,13 @@ func (l *Ledger) Observe(o *history.Operation, kinds history.Kinds, timeout time
 	for _, node := range slices.Compact([]string{"", o.Node}) {
 		l.add(Scope{node, Any, ""}).note(o, reply, answered, &noRequests)
 		whole, kind := l.add(Scope{node, group, ""}), l.add(Scope{node, group, o.Kind})
+		around := l.around(Scope{node, group, o.Kind})
+		kind.aroundAsked = around.answers
 		declined := answered && !acknowledged || reply == serving.Refused && mayRefuse(o.Kind)
 		if declined || o.Kind == history.Acquire && !acknowledged {
 			kind.declined = max(kind.declined, o.Invoke)
 		} else {
-			kind.note(o, reply, acknowledged, l.around(Scope{node, group, o.Kind}))
+			kind.note(o, reply, acknowledged, around)
 		}
 		if answered && !acknowledged && !meaning.Compares {
 			whole.declined = max(whole.declined, o.Invoke)
@@ -161,6 +163,7 @@ func (l *Ledger) observeRun(run driverrun.Run) {
 		if node != "" && !run.Everywhere {
 			continue
 		}
+		l.roles.peers[node] = true
 		// A driver that has never finished may not be meant to, unless the harness waits for it.
 		scope := Scope{node, Runs, history.Kind(run.Key)}
 		if l.entries[scope] == nil && !run.Succeeded() && !run.Quick && run.Purpose != driverrun.Recovery {
@@ -244,7 +247,7 @@ func (e *entry) note(o *history.Operation, reply serving.Reply, served bool, aro
 		if at > 0 && around.served > e.last.From {
 			e.isolated++
 		}
-		e.last, e.aroundServed, e.aroundRequests = failure, around.answered(), around.requests
+		e.last, e.aroundServed, e.aroundFailed = failure, around.answered(), around.answers
 	}
 	e.failures = slices.Insert(e.failures, at, o.Invoke)
 }

@@ -50,7 +50,7 @@ type Config struct {
 	// so that the next fault cannot hide the outage.
 	Recovery func() time.Duration
 	// Undecided, if not nil, reports whether the next fault could hide a violation. It then waits as for service.
-	Undecided func() bool
+	Undecided func(next history.Event) bool
 	// Bound, if positive, is a claimed limit on outages that applies only while no fault is in effect.
 	Bound time.Duration
 	// Timeout is that of a client call.

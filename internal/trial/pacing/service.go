@@ -33,11 +33,11 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 	_, known := p.slowest[faultClass{family: next.Family, hitsLeader: p.config.HasLeader}]
 	mayFailOver := len(p.slowest) > 0 || p.config.HasLeader && !p.tested[next.Family] && p.injected[next.Family] < earlyFaults
 	everyNode := Disrupts(next) && mayFailOver && !known && !p.config.NoFailover && !p.degraded
-	if !everyNode && next.Fault%hurriedFault == 0 && !p.undecided() {
+	if !everyNode && next.Fault%hurriedFault == 0 && !p.undecided(next) {
 		return nil
 	}
 	serves := func(recovered bool) bool {
-		return (everyNode && recovered || !everyNode && p.served > p.healed) && !p.undecided()
+		return (everyNode && recovered || !everyNode && p.served > p.healed) && !p.undecided(next)
 	}
 	// A system that is slow to fail over is likely to be slow to make a replica ready for that, and
 	// serves in the meantime.
@@ -62,12 +62,12 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 		return max(rested, resumed+min(max((resumed-stopped)/4, minService), maxService))
 	}
 	w.done = func(now time.Duration, recovered bool) bool {
-		if p.undecided() {
+		if p.undecided(next) {
 			resumed = 0
 		} else if resumed == 0 && serves(recovered) {
 			resumed = now
 		}
-		if !extended && now >= w.began+w.limit && (p.served <= p.healed || p.undecided()) {
+		if !extended && now >= w.began+w.limit && (p.served <= p.healed || p.undecided(next)) {
 			extended = p.outlastRecovery(w)
 		}
 		return now >= w.end()
@@ -83,8 +83,8 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 }
 
 // undecided calls Config.Undecided, unless one wait has already outlasted the recovery timeout.
-func (p *Pacer) undecided() bool {
-	return p.config.Undecided != nil && !p.outlasted && p.config.Undecided()
+func (p *Pacer) undecided(next history.Event) bool {
+	return p.config.Undecided != nil && !p.outlasted && p.config.Undecided(next)
 }
 
 // outlastRecovery extends a long wait in which nothing has been served, and reports whether it did.
