@@ -18,8 +18,9 @@ import (
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// scriptStart is in the faults phase, and not at the start of a generation of keys or of an interval.
-const scriptStart = 3137 * time.Millisecond
+// scriptStart is in the faults phase, and not at the start of a generation of keys or of an interval. A script's
+// clock also counts the ten reads that look for a connection limit before the load.
+const scriptStart = 3137*time.Millisecond + 10*latency
 
 // A measuredTrial is one combination for which the figures must be right.
 type measuredTrial struct {

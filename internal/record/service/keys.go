@@ -103,8 +103,7 @@ func (k *Keys) observe(o *history.Operation, class serving.Class, interval time.
 	if f != nil && (answered || f.forgotten(o.Invoke, interval)) {
 		ended, ok = f.KeyOutage, k.failsEverywhere(f, interval)
 		if !f.forgotten(o.Invoke, interval) {
-			// A request that was dropped goes on waiting after the key is served again.
-			ended.To, ended.Ended = (min((f.lastFailure+f.To)/2, o.Invoke)+o.Complete)/2, true
+			ended.To, ended.Ended = (min(f.To, o.Invoke)+o.Complete)/2, true
 		}
 		delete(k.failing[class], key)
 		f = nil

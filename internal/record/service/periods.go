@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 const (
@@ -101,8 +100,6 @@ func (g gap) failures(asked []request) (spans []Span) {
 		answeredPromptly := g.after != nil && g.after.Length() < g.patience/2
 		if answeredPromptly && q.From < g.after.From && g.after.From < q.To {
 			waited.To = waited.From
-		} else if answeredPromptly && q.reply == serving.TimedOut { // It may have recovered at any time during the wait.
-			waited.To -= min(waited.Length()/2, Noticeable)
 		}
 		anyConnected = anyConnected || q.connected
 		spans = append(spans, waited)
