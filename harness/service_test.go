@@ -106,6 +106,12 @@ func TestDriversAtSeveralNodes(t *testing.T) {
 			return works(ctx, call)
 		}
 	}
+	slowly := func(run driverFunc) driverFunc {
+		return func(ctx context.Context, call drivers.Call) error {
+			concurrently.Sleep(ctx, 4*time.Second)
+			return run(ctx, call)
+		}
+	}
 	failed := recording(2)
 	failed.Run = complains
 	unhealthy := func() map[cluster.Node]func(context.Context) error {
@@ -123,6 +129,7 @@ func TestDriversAtSeveralNodes(t *testing.T) {
 		want string
 	}{
 		"an unused node fails":     {drivers.Plan{Load: loadOf(failsAt("n3", 10)), Check: checkOf(works)}, "no recovery: n3 did not recover"},
+		"a slower load":            {drivers.Plan{Load: loadOf(slowly(failsAt("n3", 5))), Check: checkOf(works)}, "no recovery: n3 did not recover"},
 		"the first node fails":     {drivers.Plan{Load: loadOf(failsAt("n1", 10)), Check: checkOf(works)}, "no recovery: n1 did not recover"},
 		"a node never served":      {drivers.Plan{Load: loadOf(failsAt("n3", 0)), Check: checkOf(failsAt("n3", 0))}, pass},
 		"a checking load stays":    {drivers.Plan{Load: selfChecking(failsAt("n2", 0)), Width: 4}, pass},

@@ -206,7 +206,7 @@ func describeKind(l service.Lapse, when string) string {
 		return fmt.Sprintf("%s did not recover: it had served before, but answered none of %d requests%s; example error: %s", who, l.Failures, when, problem)
 	}
 	if l.Group == service.Runs {
-		return fmt.Sprintf("%s did not recover: the driver %q, which must also work on what a failed run has left behind, failed %s in a row%s, the last with %s",
+		return fmt.Sprintf("%s did not recover: the driver %q, which must also work on what a failed run has left behind, failed %s in a row%s; last error: %s",
 			who, l.Kind, sentence.Several(l.Failures, "time"), when, problem)
 	}
 	return fmt.Sprintf("%s did not recover: it had served %q requests before and still served others, but %d of them failed and none succeeded%s; example error: %s",

@@ -20,7 +20,8 @@ import (
 )
 
 const (
-	// shortLoad is the longest first run of a load that is followed by a second one.
+	// shortLoad is the longest first run of a load that is followed by a second one. It also limits the time for trying
+	// a load that is not quick at the other nodes.
 	shortLoad = 10 * time.Second
 	// quickLoad is the longest run of a load that shows when the system serves.
 	quickLoad = 3 * time.Second
@@ -63,8 +64,9 @@ func (r *Runner) Prepare(ctx context.Context) error {
 		return fmt.Errorf("a load is repeated, so it must work on what it has left behind; %w", failedWithoutFaults("its second run", run))
 	}
 	r.Quick = min(first, r.addresses.took) <= quickLoad
-	if r.Quick && !load.Checks {
-		r.Pinned = slices.Equal(r.Traffic(ctx).Since(before), []cluster.Node{r.home()})
+	elsewhere := time.Duration(len(r.Serving())-1) * r.addresses.took
+	if (r.Quick || elsewhere <= shortLoad) && !load.Checks {
+		r.Pinned = r.Quick && slices.Equal(r.Traffic(ctx).Since(before), []cluster.Node{r.home()})
 		r.Everywhere = !r.LeaderOnly && r.worksElsewhere(ctx, r.hurried(*load, 0))
 	}
 	return nil

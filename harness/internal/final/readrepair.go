@@ -36,7 +36,7 @@ func (f Reads) DetectReadRepair(ctx context.Context, keys []string) {
 			f.Load.Recorder.Event(history.Event{Type: history.ReadRepair, Detail: key, Took: wait})
 			return
 		}
-		if i == len(keys)-1 || f.cannotSettle(0, 2*wait) != "" {
+		if i == len(keys)-1 || !f.Limits.Affords(2*wait) {
 			return
 		}
 		f.Logf("reading %s seemed to repair it; leaving other keys unread for %v …", key, wait)

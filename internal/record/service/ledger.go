@@ -166,11 +166,12 @@ func (l *Ledger) observeRun(run driverrun.Run) {
 		l.roles.peers[node] = true
 		// A driver that has never finished may not be meant to, unless the harness waits for it.
 		scope := Scope{node, Runs, history.Kind(run.Key)}
-		if l.entries[scope] == nil && !run.Succeeded() && !run.Quick && run.Purpose != driverrun.Recovery {
+		worked := run.Quick || run.Everywhere
+		if l.entries[scope] == nil && !run.Succeeded() && !worked && run.Purpose != driverrun.Recovery {
 			continue
 		}
 		e := l.add(scope)
-		if run.Quick {
+		if worked {
 			e.answers++
 		}
 		run.Error = run.Problem()
