@@ -45,7 +45,7 @@ func (r *recovery) checkOutages() {
 				limit, sentence.Seconds(outage.From), what, sentence.Seconds(outage.Length()), exampleError(run, outage)))
 			return
 		}
-		if lapse, found := longLapse(run, min(w.To, end), limit); found && w.To < end {
+		if lapse, found := longLapse(run, w.Within(service.Span{To: end}), limit); found && w.To < end {
 			add("", min(lapse.Last.From, w.To-1), describeKind(lapse, fmt.Sprintf(" in the %v without faults before %s", limit, sentence.Seconds(w.To))))
 			return
 		}
@@ -68,13 +68,17 @@ func (r *recovery) checkOutages() {
 	}
 }
 
-// longLapse returns a node or a kind of request that had been failing for longer than the limit at the given time.
-func longLapse(run *history.Run, at, limit time.Duration) (service.Lapse, bool) {
+// longLapse returns a node or a kind of request that had been failing for longer than the limit at the end of a window.
+func longLapse(run *history.Run, window service.Span, limit time.Duration) (service.Lapse, bool) {
+	at := window.To
 	ledger := service.LedgerOf(run, at)
 	lapse := xslices.Find(ledger.Lapses(run.Members(at), at-limit), func(l service.Lapse) bool {
-		failedEarlier := ledger.Status(l.Scope, 0).Failures > l.Failures
+		failures := ledger.Status(l.Scope, 0).Failures
+		stillFails := at-l.Last.To < max(limit/4, 2*l.Last.Length()) // The next request may not have ended yet.
+		inWindow := ledger.Status(l.Scope, window.From).Failures
+		throughout := failures > l.Failures && inWindow >= minUnanswered && stillFails
 		stuck := l.Group == service.Any && ledger.NodeFails(l.Node, service.Span{To: at - limit})
-		return (l.Kind != "" || stuck) && l.State == service.NotServed && failedEarlier && l.ServedBefore && l.Failures >= minUnanswered
+		return (l.Kind != "" || stuck) && l.State == service.NotServed && l.ServedBefore && throughout
 	})
 	return lapse, lapse.State == service.NotServed
 }
