@@ -20,6 +20,8 @@ func available(run *history.Run, claim policy.Policy) Promises {
 	case len(outages) > 0:
 		p.hold(max(answers, len(outages)), "operation")
 		p.Detail = "apart from the allowed anomalies"
+	case answers == 0 && run.Manifest.Drivers == history.DrivenAlone:
+		p.waive("it needs a quick, parallel load that uses only the node that it is given")
 	case answers == 0:
 		p.waive("no read or update went to a running node after the warm-up")
 	case !trial.HadLongOutage(run):

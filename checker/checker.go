@@ -145,7 +145,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 			result.Warnings = append(result.Warnings, fmt.Sprintf("Could not write the Porcupine visualization: %v.", err))
 		}
 	}
-	promises := result.promised(run, claim, findings, data, gaps, driven)
+	promises := result.promised(run, load, claim, findings, data, gaps, driven)
 	result.judgeEffort(load, promises.Conformance() == NotAsClaimed)
 	result.conclude(run, claim, promises)
 	if mistake.Text != "" {

@@ -129,7 +129,7 @@ func checkPartitions(ctx context.Context, model porcupine.Model, count int, opti
 		result.Vacuous = "The history has no operations."
 	}
 	run, linearizable := &history.Run{}, policy.Policy{}
-	result.conclude(run, linearizable, result.promised(run, linearizable, nil, dataCheck{unchecked: noFinalReads}, trial.Gaps{}, nil))
+	result.conclude(run, linearizable, result.promised(run, run, linearizable, nil, dataCheck{unchecked: noFinalReads}, trial.Gaps{}, nil))
 	result.Took = time.Since(began)
 	return result
 }

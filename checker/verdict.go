@@ -19,8 +19,8 @@ import (
 )
 
 // promised returns the promises of the run's claim, apart from those that conclude adds. Gaps are those of a trial.
-func (r *Result) promised(run *history.Run, claim policy.Policy, findings []weaker.Finding, data dataCheck, gaps trial.Gaps, driven Promises) Promises {
-	promises := slices.Concat(r.guaranteed(claim, findings), r.forbidden(run, claim, data), available(run, claim), r.implicit(run, claim, data, gaps), driven)
+func (r *Result) promised(run, load *history.Run, claim policy.Policy, findings []weaker.Finding, data dataCheck, gaps trial.Gaps, driven Promises) Promises {
+	promises := slices.Concat(r.guaranteed(claim, findings), r.forbidden(run, claim, data), available(load, claim), r.implicit(run, claim, data, gaps), driven)
 	if data.severe != "" {
 		promises.requireLossLimits(claim, findings, data.severe)
 	}

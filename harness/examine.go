@@ -272,16 +272,17 @@ func (e *examiner) readBack(ctx context.Context, look *Look, restarted time.Time
 			}
 			done := v.carryOut(ctx, operation, e.recoveryTimeout-time.Since(restarted))
 			look.Operations = append(look.Operations, done)
-			e.noteReturn(ctx, &done, restarted)
+			e.noteReturn(ctx, restarted)
 			turn = Turn{Now: time.Since(began), Previous: &done}
 		}
 		v.leave()
 	}
 }
 
-// noteReturn sets Return if the operation shows that the killed node is back.
-func (e *examiner) noteReturn(ctx context.Context, o *history.Operation, restarted time.Time) {
-	if e.Return == 0 && o.Answered() && (o.Server() == e.Killed || e.Target.LeaderOnly && e.returns(ctx, restarted)) {
+// noteReturn sets Return once the killed node is back.
+func (e *examiner) noteReturn(ctx context.Context, restarted time.Time) {
+	s := e.ledger.Status(service.Scope{Group: service.Any}, restarted.Sub(e.began))
+	if e.Return == 0 && s.State == service.Served && (s.Server == e.Killed || e.Target.LeaderOnly && e.returns(ctx, restarted)) {
 		e.Return = time.Since(restarted)
 	}
 }
@@ -296,8 +297,8 @@ func (e *examiner) askKilled(ctx context.Context, workloads []Sampler, restarted
 	v := &visit{examiner: e, node: e.Killed}
 	defer v.leave()
 	for e.Return == 0 && time.Since(restarted) < e.recoveryTimeout && rest(ctx, listenPoll) {
-		done := v.carryOut(ctx, workloads[i].Samples(e.values.next(workloads[i]))[0], 0)
-		e.noteReturn(ctx, &done, restarted)
+		v.carryOut(ctx, workloads[i].Samples(e.values.next(workloads[i]))[0], 0)
+		e.noteReturn(ctx, restarted)
 	}
 }
 

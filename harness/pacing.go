@@ -42,7 +42,7 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) 
 		bound = p.trial.limits().Outlasted(guarantee.LongFault)
 	}
 	pacer := pacing.New(pacing.Config{
-		Began: began, Extends: extends, Allowance: allowance, Undecided: p.recovery.Undecided, Bound: bound,
+		Began: began, Ledger: p.recovery.Ledger, Extends: extends, Allowance: allowance, Undecided: p.recovery.Undecided, Bound: bound,
 		Limit: p.trial.failoverTimeout(), LimitText: p.trial.describeTimeout("Failover", p.trial.failoverTimeout()),
 		Recovery: p.recoveryTimeout, Timeout: p.trial.Timeout, Waits: p.trial.Waits, Kinds: s.kinds(),
 		Stateless: p.trial.frontNodes(), HasLeader: p.leaders != nil, NoFailover: p.trial.Target.NoFailover,

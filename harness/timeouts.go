@@ -108,6 +108,9 @@ func (t Trial) Longest() time.Duration {
 	longest += pacing.MaxWaits*t.failoverTimeout() + limits.MaxSettleTimeouts*waits.Settle() + cmp.Or(t.Timeouts.Recovery, max(startupFactor*start, recoveryAttempts*t.Timeout)) + t.Timeouts.Membership
 	longest += 2*(waits.Outlasted(guarantee.CalmForBound)+waits.Outlasted(guarantee.OldUpdates)+waits.Outlasted(guarantee.FaultsApart)+waits.Outlasted(guarantee.LongFault)) + limits.ReplicaRetry
 	longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) // for one wait between the faults
+	if t.Target.Drivers != nil {                                // for the first load, for restarted nodes, and before a check is repeated
+		longest += 2*start + waits.Cache()
+	}
 	if t.restartsAtEnd() {
 		longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) + (limits.MaxSettleTimeouts+1)*waits.Settle()
 	}

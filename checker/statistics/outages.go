@@ -1,12 +1,10 @@
 package statistics
 
 import (
-	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	served "github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // An Outage is a time in which some requests were not served.
@@ -48,18 +46,9 @@ func (s *Statistics) measureOutages(run *history.Run) {
 		}
 		s.Lag[replica.Node] = replica.Longest(whole).Lag
 	}
-	if healed := run.Healed(); healed != history.Never && !hasSilentNode(run, record, healed) {
+	if healed := run.Healed(); healed != history.Never && !record.HasSilentNode(healed) {
 		if recovered := record.Recovered(served.Span{To: healed}, served.Span{From: healed, To: whole.To}, lags); recovered != history.Never {
 			s.Recovery = recovered - healed
 		}
 	}
-}
-
-// hasSilentNode reports whether a member was asked after the healing and answered nothing, even if it never has.
-func hasSilentNode(run *history.Run, record *served.Record, healed time.Duration) bool {
-	return !run.Manifest.LeaderOnly && slices.ContainsFunc(run.Members(history.Never), func(node string) bool {
-		rest := served.Span{From: healed, To: history.Never}
-		reads, updates := record.Requests(serving.Reads, []string{node}, rest), record.Requests(serving.Updates, []string{node}, rest)
-		return reads.Count()+updates.Count() > 0 && !reads.Served() && !updates.Served()
-	})
 }

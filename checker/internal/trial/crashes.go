@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // crashes are the nodes that ended by themselves, one violation for each node and signature; those that did not
@@ -40,12 +41,8 @@ func neverBack(run *history.Run, crash history.Event) bool {
 	if lost == history.Never {
 		return false
 	}
-	for o := range run.History.Each() {
-		if o.Node == node && o.Invoke >= lost && o.Complete <= crash.Time && o.Answered() {
-			return false
-		}
-	}
-	return true
+	answer, _ := service.AnswersOf(run).First(lost, node)
+	return answer.To > crash.Time
 }
 
 func crashesOf(run *history.Run, name anomaly.Name, crashes []history.Event) []anomaly.Violation {

@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // stormElections is the number of elections during a liveness check that make a storm. Healing the
@@ -56,63 +56,26 @@ func termsBegun(run *history.Run, check history.Event) (most int) {
 	return most
 }
 
-// A tally counts operations of one sort.
-type tally struct {
-	before       int    // acknowledged before the healing
-	tried, acked int    // since then
-	example      string // the last to be invoked
-	at           time.Duration
-}
-
-func (t *tally) add(o *history.Operation, since time.Duration, acked bool) {
-	switch {
-	case o.Invoke >= since && acked:
-		t.acked++
-	case acked:
-		t.before++
-	}
-	if o.Invoke < since {
-		return
-	}
-	t.tried++
-	if o.Error != "" && o.Invoke >= t.at {
-		t.example, t.at = o.Error, o.Invoke
-	}
-}
-
-func (t *tally) none() bool { return t.before > 0 && t.acked == 0 }
-
-// A silence describes the operations of one kind that were sent to the quorum.
-type silence struct {
-	tally               // of the second half of the check
-	since time.Duration // the last acknowledgement, or the beginning of the check
-	asked []string      // the nodes that got such an operation in the second half
-	// elsewhere reports whether a node outside the quorum acknowledged one in the second half.
-	elsewhere bool
-}
-
-func (s *silence) add(o *history.Operation, check history.Event, acknowledged bool) {
-	half := check.Time - check.Took/2
-	if !slices.Contains(check.Nodes, o.Node) {
-		s.elsewhere = s.elsewhere || acknowledged && o.Invoke >= half
-		if acknowledged && o.Invoke < half {
-			s.before++
+// silence reports whether the quorum was asked for a group of requests in the second half of the check, and served none,
+// although the system had before. If another node served one, the whole quorum must have been asked, because some of it may
+// not reach the leader. It also returns when the quorum last served one, and its last failure.
+func silence(ledger *service.Ledger, group service.Group, check history.Event) (proven bool, since time.Duration, last service.Failure) {
+	half, asked := check.Time-check.Took/2, 0
+	for _, node := range check.Nodes {
+		s := ledger.Status(service.Scope{Node: node, Group: group}, half)
+		if s.State == service.Served || s.Declined {
+			return false, 0, last
 		}
-		return
+		if s.State == service.NotServed {
+			asked++
+		}
+		if s.Last.From >= last.From {
+			last = s.Last
+		}
+		since = max(since, s.LastServed)
 	}
-	s.tally.add(o, half, acknowledged)
-	if acknowledged {
-		s.since = max(s.since, o.Complete)
-	}
-	if o.Invoke >= half && !slices.Contains(s.asked, o.Node) {
-		s.asked = append(s.asked, o.Node)
-	}
-}
-
-// proven reports whether the quorum was asked and did not serve. If the system served through
-// another node, every node of the quorum must have been asked: some may not reach the leader.
-func (s *silence) proven(quorum []string) bool {
-	return s.none() && s.tried > 0 && (!s.elsewhere || len(s.asked) == len(quorum))
+	all := ledger.Status(service.Scope{Group: group}, half)
+	return all.ServedBefore && asked > 0 && (all.State != service.Served || asked == len(check.Nodes)), since, last
 }
 
 // noProgress returns a violation if the liveness check reached its limit and the history confirms it:
@@ -124,29 +87,21 @@ func noProgress(run *history.Run) []anomaly.Violation {
 		return nil
 	}
 	healed := check.Time - check.Took
-	reads, updates := silence{since: healed}, silence{since: healed}
-	for o := range run.History.Each() {
-		if o.Invoke >= check.Time {
-			continue
-		}
-		kind, inTime := run.Manifest.Kinds.OfOperation(o), o.Complete <= check.Time
-		if kind.Reads {
-			reads.add(o, check, inTime && (o.Outcome == history.OK || corrupt.Marked(o)))
-		}
-		if kind.Updates {
-			updates.add(o, check, inTime && (corrupt.Marked(o) || kind.Changed(o) || kind.Granted(o) || o.Answered() && !kind.Compares))
+	ledger, since, example := service.LedgerOf(run, check.Time), healed, ""
+	var groups []string
+	needed := []service.Group{service.Reads, service.Updates}
+	if run.Manifest.Drivers == history.DrivenAlone {
+		needed = []service.Group{service.Any}
+	}
+	for _, group := range needed {
+		if proven, served, last := silence(ledger, group, check); proven {
+			groups, since, example = append(groups, string(group)), max(since, served), cmp.Or(last.Error, example)
 		}
 	}
-	what, since, example := "read or update", max(reads.since, updates.since), cmp.Or(updates.example, reads.example)
-	switch noReads, noUpdates := reads.proven(check.Nodes), updates.proven(check.Nodes); {
-	case noReads && noUpdates:
-	case noReads:
-		what, since, example = "read", reads.since, reads.example
-	case noUpdates:
-		what, since, example = "update", updates.since, updates.example
-	default:
+	if len(groups) == 0 {
 		return nil
 	}
+	what := strings.Join(groups, " or ")
 	text := fmt.Sprintf("A healthy quorum made no progress: from %s on, %s ran and reached each other and their clients, but they acknowledged no %s for %s; %s",
 		sentence.Seconds(healed), plural.And(check.Nodes), what, sentence.Seconds(check.Time-since), faultsLeft(run, check))
 	if check.Elections >= stormElections {

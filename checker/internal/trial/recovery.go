@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
@@ -284,11 +283,8 @@ func NotAwaited(run *history.Run) string {
 	if gaps := recoveryOf(run, history.Event{}).gaps; len(gaps) > 0 {
 		return gaps[0]
 	}
-	healed := run.Healed()
-	for o := range run.History.Each() {
-		if o.Invoke >= healed && o.Answered() && !kvop.IsLocal(o.Kind) {
-			return ""
-		}
+	if service.LedgerOf(run, history.Never).Served(service.Scope{Group: service.Any}, run.Healed()) {
+		return ""
 	}
 	return "no replayed operation was answered after the faults"
 }

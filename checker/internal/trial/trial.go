@@ -48,7 +48,7 @@ func Check(whole *history.Run) (f Findings) {
 			loads[len(loads)-1].checkHealth()
 		}
 	}
-	outages, _ := EveryNodeAnswers(run)
+	outages, _ := EveryNodeAnswers(whole)
 	unrecovered := xslices.FlatMap(loads, func(r *recovery) []anomaly.Violation { return r.violations })
 	f.Violations = slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(paced), outages, unrecovered, readBack(run))
 	f.Gaps, f.Uncovered = gapsOf(run, loads)

@@ -56,7 +56,7 @@ func (r *Runner) next() cluster.Node {
 	nodes := []cluster.Node{r.home()}
 	if r.healedAt.Load() > 0 {
 		nodes = append(r.unvisited(r.Serving()), nodes...)
-	} else if r.Everywhere && r.plan.Width > 1 {
+	} else if r.Spread {
 		nodes = r.Serving()
 	} else if r.Everywhere && !r.recording.Faulty() {
 		nodes = append(xslices.Filter(r.Serving(), func(node cluster.Node) bool { return r.failures(node) > 0 }), nodes...)

@@ -171,6 +171,10 @@ func (r *Runner) conclude(run *driverrun.Run, d *drivers.Driver, err error, text
 		run.Outcome, run.Error = history.Fail, run.Problem()
 	case unknown || !d.Checks: // It may have done a part of its work.
 		run.Outcome, run.Error = history.Info, run.Problem()
+	case run.Purpose == driverrun.EarlyCheck:
+		run.Outcome, run.Error = history.Info, run.Problem()
+		run.Operation.Output = history.JSON(driverrun.Output{EarlyFailure: run.Failure, Lines: run.Lines, Recorded: run.Recorded})
+		return
 	default:
 		run.Outcome, run.Operation.Output = history.Fail, history.JSON(run.Output)
 		return

@@ -68,6 +68,7 @@ func (r *Runner) Prepare(ctx context.Context) error {
 	if (r.Quick || elsewhere <= shortLoad) && !load.Checks {
 		r.Pinned = r.Quick && slices.Equal(r.Traffic(ctx).Since(before), []cluster.Node{r.home()})
 		r.Everywhere = !r.LeaderOnly && r.worksElsewhere(ctx, r.hurried(*load, 0))
+		r.Spread = r.Everywhere && r.plan.Width > 1
 	}
 	return nil
 }

@@ -269,7 +269,9 @@ func (r *Runner) Check(ctx context.Context, unrecovered error) {
 	case obstacle == nil:
 		concurrently.Sleep(ctx, r.untilReplicated())
 		home := r.home()
-		if r.call(ctx, r.plan.Check, driverrun.Check, home).Failed() && r.Everywhere {
+		if !r.Everywhere {
+			r.call(ctx, r.plan.Check, driverrun.Check, home)
+		} else if r.call(ctx, r.plan.Check, driverrun.EarlyCheck, home).Failed() {
 			r.Logf("the check has failed; repeating it in %v, in case the load's runs at other nodes were not replicated yet …", r.Settle)
 			if concurrently.Sleep(ctx, r.Settle) {
 				r.call(ctx, r.plan.Check, driverrun.Check, home)

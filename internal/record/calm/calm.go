@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // A Period is a time without faults.
@@ -49,54 +50,29 @@ func (periods Periods) Before(at time.Duration) time.Duration {
 // Of returns the calm periods of a run.
 func Of(run *history.Run) Periods {
 	periods := betweenFaults(run)
-	recoveries := make([]map[string]*recovery, len(periods))
-	serves := map[string]bool{}
 	for o := range run.History.Each() {
-		node := o.Node
-		if run.Manifest.LeaderOnly { // the others refuse by design
-			node = ""
-		}
-		i := sort.Search(len(periods), func(i int) bool { return periods[i].To > o.Invoke })
-		serves[node] = serves[node] || o.Answered()
-		if i == len(periods) || o.Invoke < periods[i].From || kvop.IsLocal(o.Kind) {
-			continue
-		}
-		if recoveries[i] == nil {
-			recoveries[i] = map[string]*recovery{}
-		}
-		if recoveries[i][node] == nil {
-			recoveries[i][node] = &recovery{failed: history.Never, answered: history.Never, asked: history.Never}
-		}
-		recoveries[i][node].add(o)
-		if p := &periods[i]; o.Outcome == history.OK && run.Manifest.Kinds.Of(o.Kind).Reads && !slices.Contains(p.Readers, o.Server()) {
+		p := periods.At(&history.Operation{Invoke: o.Invoke})
+		isRead := o.Outcome == history.OK && run.Manifest.Kinds.Of(o.Kind).Reads && !kvop.IsLocal(o.Kind)
+		if p != nil && isRead && !slices.Contains(p.Readers, o.Server()) {
 			p.Readers = append(p.Readers, o.Server())
 		}
 	}
+	answers := service.AnswersOf(run)
+	servers := slices.Collect(slices.Chunk(answers.Nodes(), 1))
+	if run.Manifest.LeaderOnly { // the others refuse by design
+		servers = [][]string{answers.Nodes()}
+	}
 	for i := range periods {
-		p := &periods[i]
-		afterFault := p.From > 0
-		for node, r := range recoveries[i] {
-			if afterFault && serves[node] && r.failed < r.asked {
-				p.From = max(p.From, r.answered)
+		p, healed := &periods[i], periods[i].From
+		for _, nodes := range servers {
+			ever, _ := answers.First(0, nodes...)
+			if again, failed := answers.First(healed, nodes...); healed > 0 && ever.To != history.Never && failed < p.To {
+				p.From = max(p.From, again.To)
 			}
 		}
 		p.Connected = max(p.Connected, p.From)
 	}
 	return slices.DeleteFunc(periods, func(p Period) bool { return p.From >= p.To })
-}
-
-// A recovery has the first operations of one node in a period.
-type recovery struct {
-	failed          time.Duration // the invocation of the first that got no answer
-	asked, answered time.Duration // the invocation and the completion of the first that got one
-}
-
-func (r *recovery) add(o *history.Operation) {
-	if !o.Answered() {
-		r.failed = min(r.failed, o.Invoke)
-	} else if o.Invoke < r.asked {
-		r.asked, r.answered = o.Invoke, o.Complete
-	}
 }
 
 // betweenFaults returns the periods in which no fault was active, without looking at the operations.

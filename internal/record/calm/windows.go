@@ -1,6 +1,7 @@
 package calm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -170,29 +171,16 @@ func resumptions(run *history.Run) map[int]time.Duration {
 
 // listening returns a function that says by when a node had opened its port after a restart.
 func listening(run *history.Run) func(node string, restarted time.Duration) time.Duration {
-	signs := map[string][]time.Duration{}
-	for _, e := range run.Events {
-		if e.Type == history.Listens && len(e.Nodes) > 0 {
-			signs[e.Nodes[0]] = append(signs[e.Nodes[0]], e.Time)
-		}
-	}
-	for o := range run.History.Each() {
-		if o.Answered() && o.Kind != history.DriverRun { // A load need not use the node that it is given.
-			signs[o.Node] = append(signs[o.Node], o.Invoke)
-		}
-	}
-	for _, times := range signs {
-		slices.Sort(times)
-	}
-	start := run.Manifest.Timeouts.Start
-	if start == 0 {
-		start = defaultStart
-	}
+	answers := service.AnswersOf(run)
 	return func(node string, restarted time.Duration) time.Duration {
-		if i, _ := slices.BinarySearch(signs[node], restarted); i < len(signs[node]) {
-			return min(signs[node][i], restarted+start)
+		answer, _ := answers.First(restarted, node)
+		up := min(answer.From, restarted+cmp.Or(run.Manifest.Timeouts.Start, defaultStart))
+		for _, e := range run.Events {
+			if e.Type == history.Listens && e.Time >= restarted && slices.Contains(e.Nodes, node) {
+				up = min(up, e.Time)
+			}
 		}
-		return restarted + start
+		return up
 	}
 }
 

@@ -9,6 +9,7 @@
 package driverrun
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"strings"
@@ -33,6 +34,9 @@ const (
 	Load     Purpose = "load"     // before and during the faults
 	Recovery Purpose = "recovery" // after the faults, until one succeeds
 	Check    Purpose = "check"    // at the end
+	// EarlyCheck is a Check that is repeated if it fails. Its failure is recorded as an unknown outcome, which releases up to
+	// 0.6.0 ignore.
+	EarlyCheck Purpose = "early-check"
 )
 
 // An Input is what a run was to do.
@@ -54,6 +58,8 @@ type Traits struct {
 	Quick bool `json:"quick,omitempty"`
 	// Everywhere means that it has worked at each of several nodes.
 	Everywhere bool `json:"everywhere,omitempty"`
+	// Spread means that its parallel runs go to all nodes throughout the trial.
+	Spread bool `json:"spread,omitempty"`
 	// Pinned means that it has used only the node that it was given, so it should work while others are away.
 	Pinned bool `json:"pinned,omitempty"`
 }
@@ -71,6 +77,8 @@ var Kinds = history.Kinds{history.DriverRun: {Updates: true}}
 type Output struct {
 	Failure string   `json:"failure,omitempty"`
 	Lines   []string `json:"lines,omitempty"` // the last that the driver wrote
+	// EarlyFailure stands for Failure in the record of an EarlyCheck.
+	EarlyFailure string `json:"early_failure,omitempty"`
 	// Interrupted means that the harness or a fault has ended the run.
 	Interrupted bool `json:"interrupted,omitempty"`
 	// Recorded means that the run has left a history, although it has failed.
@@ -90,7 +98,12 @@ func Of(o history.Operation) (run Run, ok bool) {
 		return run, false
 	}
 	run.Operation = o
-	return run, o.Output.IsNone() || o.Output.Decode(&run.Output) == nil
+	if run.Purpose == EarlyCheck {
+		run.Purpose = Check
+	}
+	ok = o.Output.IsNone() || o.Output.Decode(&run.Output) == nil
+	run.Failure = cmp.Or(run.Failure, run.EarlyFailure)
+	return run, ok
 }
 
 // Succeeded reports whether the driver ran to its end without a failure.

@@ -50,7 +50,9 @@ type Status struct {
 	Issued, ServedBefore bool
 	// Declined reports whether a request got a proper refusal, as for a lock that is held.
 	Declined bool
-	// Failures counts the requests that have failed since the last one was served. Last is the latest of them.
+	// LastServed is when the last request that was served had been invoked, or zero. It may be before the given time.
+	LastServed time.Duration
+	// Failures counts the requests that have failed since then. Last is the latest of them.
 	Failures int
 	Last     Failure
 	// Refusal is the latest failure that was prompt and on purpose.
@@ -271,7 +273,7 @@ func (e *entry) status(since time.Duration) Status {
 	earlier, _ := slices.BinarySearch(e.failures, since)
 	s := Status{
 		Issued: e.served > 0 || len(e.failures) > 0, ServedBefore: e.answers > 0, Declined: e.declined >= since,
-		Failures: len(e.failures) - earlier, Last: e.last, Refusal: e.refusal, Server: e.server,
+		LastServed: e.served, Failures: len(e.failures) - earlier, Last: e.last, Refusal: e.refusal, Server: e.server,
 	}
 	if e.served >= since {
 		s.State = Served
@@ -286,4 +288,15 @@ func (l *Ledger) Kinds() []Scope {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.kinds)
+}
+
+// Progress returns when the last request was invoked that shows the system at work, and whether the load has updates.
+// If it has, only those count. A run of a driver counts as one.
+func (l *Ledger) Progress() (served time.Duration, hasUpdates bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if updates := l.find(Scope{Group: Updates}); updates.requests > 0 {
+		return updates.served, true
+	}
+	return l.find(Scope{Group: Any}).served, l.driven
 }

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -68,17 +69,11 @@ func (r *Record) outageEnd(class serving.Class, nodes []string, rest Span) time.
 }
 
 func (r *Record) nodeRecovered(node string, before, rest Span) (recovered time.Duration) {
-	only := []string{node}
-	asked, servedBefore, serves := false, false, false
-	for _, class := range serving.Classes {
-		after := r.Requests(class, only, rest)
-		asked, serves = asked || after.Count() > 0, serves || after.Served()
-		servedBefore = servedBefore || r.Requests(class, only, before).Served()
-	}
-	if asked && servedBefore && !serves {
+	only, after := []string{node}, r.stateOf(node, rest)
+	if after == NotServed && r.stateOf(node, before) == Served {
 		return history.Never
 	}
-	if serves {
+	if after == Served {
 		recovered = min(r.resumed(serving.Reads, only, rest), r.resumed(serving.Updates, only, rest))
 	}
 	for _, class := range serving.Classes {
@@ -88,4 +83,23 @@ func (r *Record) nodeRecovered(node string, before, rest Span) (recovered time.D
 		}
 	}
 	return recovered
+}
+
+// HasSilentNode reports whether a member was asked from the given time on and served nothing, even if it never has.
+func (r *Record) HasSilentNode(since time.Duration) bool {
+	return !r.run.Manifest.LeaderOnly && slices.ContainsFunc(r.run.Members(history.Never), func(node string) bool {
+		return r.stateOf(node, Span{since, history.Never}) == NotServed
+	})
+}
+
+// stateOf says whether a node served any request during the span.
+func (r *Record) stateOf(node string, span Span) (s State) {
+	for _, class := range serving.Classes {
+		if asked := r.Requests(class, []string{node}, span); asked.Served() {
+			return Served
+		} else if asked.Count() > 0 {
+			s = NotServed
+		}
+	}
+	return s
 }

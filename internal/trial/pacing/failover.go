@@ -193,11 +193,8 @@ func (p *Pacer) Completed(o *history.Operation) (failovers []history.Event) {
 	updates := p.config.Kinds.OfOperation(o).Updates
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.updates = p.updates || updates
-	counts := updates && o.Outcome == history.OK || !p.updates && o.Answered()
-	if counts {
-		p.served = max(p.served, o.Invoke)
-	}
+	_, hasUpdates := p.config.Ledger.Progress()
+	counts := updates && o.Outcome == history.OK || !hasUpdates && o.Answered()
 	for _, d := range p.active {
 		if !p.observes(d) || !d.survivable || d.failedOver > 0 || o.Invoke < d.injected || slices.Contains(d.fault.Nodes, o.Node) {
 			continue
@@ -214,7 +211,7 @@ func (p *Pacer) Completed(o *history.Operation) (failovers []history.Event) {
 			}
 		case counts && !deposed && d.successor != "" && o.Invoke >= d.elected && !p.shardFails(o.Complete, d):
 			d.failedOver = o.Complete
-		case deposed || o.Outcome != history.OK && (updates || !p.updates):
+		case deposed || o.Outcome != history.OK && (updates || !hasUpdates):
 			d.tried = o.Complete
 		}
 	}

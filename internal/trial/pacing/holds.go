@@ -157,7 +157,7 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 // break the claimed bound. The outage may also be a slow failover, so that is tried only once unless its length is known.
 func (p *Pacer) hidesOutage(now time.Duration, d *disruption, failover time.Duration) bool {
 	mayBeFailover := failover == 0 && d.elected == 0
-	lasted := now - max(p.served, d.injected)
+	lasted := now - max(p.served(), d.injected)
 	return p.config.Bound > 0 && lasted > max(p.config.Bound/2, minHold, failover*3/2) && (!mayBeFailover || !p.shortened)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 const (
@@ -39,6 +40,8 @@ const (
 type Config struct {
 	// Began is when the faults phase began.
 	Began time.Duration
+	// Ledger says what the system has served.
+	Ledger *service.Ledger
 	// Extends means that waits lengthen the faults phase. Otherwise they take at most Allowance of
 	// it, and the schedule is not paced if that is not positive.
 	Extends   bool
@@ -77,8 +80,6 @@ type Pacer struct {
 	leaders leaders
 	active  []*disruption
 	healed  time.Duration // when the last fault was
-	served  time.Duration // when the last acknowledged update was invoked
-	updates bool          // whether the workload has any
 	stalled time.Duration // when the harness last stood still
 
 	experience

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // A step of a script is one fault in a three-node cluster, and how the system responds to it.
@@ -29,6 +30,7 @@ type step struct {
 func play(config Config, leaders []Leadership, script []step) (lines []string, minLoad float64) {
 	config.Extends, config.Limit, config.LimitText = config.Allowance == 0, 45*time.Second, "the limit"
 	config.Timeout, config.HasLeader = 250*time.Millisecond, leaders != nil
+	config.Ledger = service.NewLedger(false)
 	p, leaders, minLoad := New(config), slices.Clone(leaders), 1.0
 	var now, injected, serves time.Duration
 	var current *step
@@ -64,6 +66,7 @@ func play(config Config, leaders []Leadership, script []step) (lines []string, m
 		if leaders != nil {
 			note(p.Leaders(now, now, leaders))
 		}
+		config.Ledger.Observe(&o, nil, config.Timeout)
 		note(p.Completed(&o))
 	}
 	pace := func(next history.Event) {
@@ -305,7 +308,7 @@ func TestSuccessor(t *testing.T) {
 // In a sharded system, the other shards go on acknowledging updates while the new leader cannot.
 func TestHoldWaitsForTheShardThatLostItsLeader(t *testing.T) {
 	const elects, commits = 2 * time.Second, 6 * time.Second
-	p := New(Config{Extends: true, Limit: time.Minute, Timeout: MinTimeout, HasLeader: true})
+	p := New(Config{Ledger: service.NewLedger(false), Extends: true, Limit: time.Minute, Timeout: MinTimeout, HasLeader: true})
 	leaders := []Leadership{{"n1", "a", 1}, {"n2", "b", 1}}
 	fault := history.Event{Type: history.Inject, Fault: 1, Family: "kill", Nodes: []string{"n1"}}
 	p.Decide(0, fault, true)
@@ -322,6 +325,7 @@ func TestHoldWaitsForTheShardThatLostItsLeader(t *testing.T) {
 			if key == "a" && now < commits {
 				o.Outcome = history.Info
 			}
+			p.config.Ledger.Observe(&o, nil, MinTimeout)
 			p.Completed(&o)
 		}
 	}

@@ -37,7 +37,7 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 		return nil
 	}
 	serves := func(recovered bool) bool {
-		return (everyNode && recovered || !everyNode && p.served > p.healed) && !p.undecided(next)
+		return (everyNode && recovered || !everyNode && p.served() > p.healed) && !p.undecided(next)
 	}
 	// A system that is slow to fail over is likely to be slow to make a replica ready for that, and
 	// serves in the meantime.
@@ -51,10 +51,10 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 		return nil
 	}
 	w := p.newWait(now, forService, false, false)
-	if p.served < p.unserved { // nothing has been served since the last wait gave up
+	if p.served() < p.unserved { // nothing has been served since the last wait gave up
 		w.limit, w.reason = 0, p.unservedReason
 	}
-	stopped, resumed, extended := p.served, time.Duration(0), false
+	stopped, resumed, extended := p.served(), time.Duration(0), false
 	w.end = func() time.Duration {
 		if resumed == 0 {
 			return history.Never
@@ -67,7 +67,7 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 		} else if resumed == 0 && serves(recovered) {
 			resumed = now
 		}
-		if !extended && now >= w.began+w.limit && (p.served <= p.healed || p.undecided(next)) {
+		if !extended && now >= w.began+w.limit && (p.served() <= p.healed || p.undecided(next)) {
 			extended = p.outlastRecovery(w)
 		}
 		return now >= w.end()
@@ -82,6 +82,11 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 	return w
 }
 
+func (p *Pacer) served() time.Duration {
+	served, _ := p.config.Ledger.Progress()
+	return served
+}
+
 // undecided calls Config.Undecided, unless one wait has already outlasted the recovery timeout.
 func (p *Pacer) undecided(next history.Event) bool {
 	return p.config.Undecided != nil && !p.outlasted && p.config.Undecided(next)
@@ -89,7 +94,8 @@ func (p *Pacer) undecided(next history.Event) bool {
 
 // outlastRecovery extends a long wait in which nothing has been served, and reports whether it did.
 func (p *Pacer) outlastRecovery(w *wait) bool {
-	if p.config.Recovery == nil || !p.config.Extends || !p.updates || p.outlasted || w.limit < p.config.Limit/2 {
+	_, hasUpdates := p.config.Ledger.Progress()
+	if p.config.Recovery == nil || !p.config.Extends || !hasUpdates || p.outlasted || w.limit < p.config.Limit/2 {
 		return false
 	}
 	limit := p.healed + p.config.Recovery() + recoveryMargin - w.began

@@ -1,0 +1,89 @@
+package service
+
+import (
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+)
+
+// A Silence is a series of requests that one node did not answer, not even with a proper refusal.
+type Silence struct {
+	Class       serving.Class
+	Requests    int
+	First, Last history.Operation
+}
+
+// exceeds reports whether the silence is too long. Requests that all failed at once may have shared a connection.
+func (s *Silence) exceeds(limit time.Duration) bool {
+	return s.Requests >= minFailures && s.Last.Invoke > s.First.Complete && s.Last.Complete-s.First.Invoke >= limit
+}
+
+// Silences returns each node's first silence after the warm-up that reached the limit, and the number of answers. It leaves out
+// overload, and the spans that exempt returns in the order of their beginnings.
+func Silences(run *history.Run, limit time.Duration, exempt func(node string) []Span) (found []Silence, answers int) {
+	record := sync.OnceValue(func() *Record { return Of(run) })
+	nodes := map[string]*nodeService{}
+	for _, node := range run.Nodes() {
+		nodes[node] = &nodeService{exempt: exempt(node), lastUse: map[int]time.Duration{}}
+	}
+	begin := run.PhaseBegins(history.Faults)
+	end := min(run.PhaseBegins(history.Settling), run.PhaseBegins(history.Final))
+	for o := range run.History.Each() {
+		node := nodes[o.Node]
+		class, ok := serving.ClassOf(o, run.Manifest.Kinds)
+		if o.Kind == history.Acquire { // that the lock is held is an answer too
+			class, ok = serving.Updates, true
+		}
+		if !ok || node == nil || o.Invoke >= end {
+			continue
+		}
+		answered := serving.ReplyTo(o, run.Manifest.Timeout) == serving.Answered
+		if !node.mustAnswer(o, answered) || o.Invoke < begin {
+			continue
+		}
+		current := &node.silences[class]
+		if answered {
+			answers++
+			*current = Silence{}
+			continue
+		}
+		if current.Requests == 0 {
+			current.Class, current.First = class, *o
+		}
+		current.Requests, current.Last = current.Requests+1, *o
+		if current.exceeds(limit) && record().OverloadEnds(class, []string{o.Node}, Span{current.First.Invoke, o.Complete}) <= o.Complete-limit {
+			found = append(found, *current)
+			delete(nodes, o.Node)
+		}
+	}
+	return found, answers
+}
+
+// A nodeService is the state of one node while its operations are read in order.
+type nodeService struct {
+	exempt   []Span // those that have not ended, ordered by From
+	up       bool   // whether it has answered since the last of them
+	silences [len(serving.Classes)]Silence
+
+	restored time.Duration         // when the last exemption ended
+	lastUse  map[int]time.Duration // when each process last sent it a request
+}
+
+// mustAnswer reports whether the operation counts. After an exemption they do again from
+// the node's first answer, because starting and reconnecting take time. A client's first request may fail even
+// later, because only then does it notice that its connection has ended.
+func (n *nodeService) mustAnswer(o *history.Operation, answered bool) bool {
+	for len(n.exempt) > 0 && n.exempt[0].To < o.Invoke {
+		*n = nodeService{exempt: n.exempt[1:], restored: max(n.restored, n.exempt[0].To), lastUse: n.lastUse}
+	}
+	used, connected := n.lastUse[o.Process]
+	n.lastUse[o.Process] = o.Invoke
+	if len(n.exempt) > 0 && n.exempt[0].From <= o.Complete {
+		return false
+	}
+	n.up = n.up || answered
+	oldConnection := connected && used < n.restored
+	return n.up && (answered || !oldConnection)
+}
