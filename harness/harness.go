@@ -32,6 +32,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+	"github.com/rashomon-io/rashomon/internal/trial/traits"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -266,7 +267,11 @@ type Target struct {
 	// One is reached if a log line matches its pattern, which may be nil, or if a node asserts it
 	// (see package assert). The coverage section lists those that never happened.
 	Sometimes map[string]*regexp.Regexp
+
+	declaredTraits
 }
+
+type declaredTraits = traits.Traits
 
 // String is the target's name and options: "raft reads=local".
 func (t Target) String() string {

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
+	"github.com/rashomon-io/rashomon/internal/trial/traits"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
@@ -77,12 +78,12 @@ func (p *programs) program(place cluster.Place) (program cluster.Program) {
 	return program
 }
 
-// install calls the target's Install. For a target file, that builds the clients, so it runs in real
+// install calls the target's Install. If that builds the clients, it runs in real
 // time and also for an attached cluster.
 func (p *programs) install(ctx context.Context, progress func(string)) (err error) {
 	switch {
 	case p.trial.Target.Install == nil:
-	case p.trial.Target.File != "":
+	case traits.Of(&p.trial.Target).StartsClients:
 		p.aside(func(ctx context.Context) { err = p.trial.Target.Install(ctx, p.trial.World.Name(), progress) })
 	case !p.trial.isShared():
 		err = p.guard.Do(ctx, "the target's Install", func(ctx context.Context) error { return p.trial.Target.Install(ctx, p.trial.World.Name(), progress) })

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/world/portlinks"
 )
@@ -64,23 +65,15 @@ func (t Target) layOut(count int) (all layout, err error) {
 	if err := t.validateRoles(); err != nil {
 		return all, err
 	}
-	shares, err := t.shares(count)
-	if err != nil {
+	roles := xslices.Map(t.Roles, func(r Role) topology.Role {
+		return topology.Role{Name: r.Name, Count: r.Count, Serves: r.Serves, Dependency: r.Dependency}
+	})
+	if all.Topology, err = topology.Assign(t.String(), roles, count); err != nil {
 		return all, err
 	}
-	all.Roles = map[cluster.Node]string{}
-	anyServes := slices.ContainsFunc(t.Roles, func(r Role) bool { return r.Serves })
-	for i, role := range t.Roles {
-		nodes := left[:shares[i]]
-		left = left[shares[i]:]
-		for _, node := range nodes {
-			all.Roles[node] = role.Name
-		}
-		if role.Dependency {
-			all.Dependencies = append(all.Dependencies, role.Name)
-		} else if role.Serves || !anyServes {
-			all.Serving, all.serving = append(all.Serving, role.Name), append(all.serving, nodes...)
-		}
+	all.serving = xslices.Filter(left, all.Serves)
+	for _, role := range t.Roles {
+		nodes := all.With(role.Name, left)
 		all.stages = append(all.stages, stage{nodes, "the Ready function of role " + role.Name, role.ready(nodes, t.Ports)})
 	}
 	all.stages = append(all.stages, stage{nil, whole, t.Ready})
@@ -155,37 +148,6 @@ func (r Role) ready(nodes []cluster.Node, ports []string) func(context.Context, 
 		}
 		return nil
 	}
-}
-
-// shares returns how many nodes each role has.
-func (t Target) shares(count int) ([]int, error) {
-	shares, rest, left := make([]int, len(t.Roles)), -1, count
-	var told []string
-	for i, role := range t.Roles {
-		if slices.ContainsFunc(t.Roles[:i], func(r Role) bool { return r.Name == role.Name }) {
-			return nil, fmt.Errorf("trial: two roles of %s are named %q", t, role.Name)
-		}
-		switch {
-		case role.Count != nil:
-			shares[i] = role.Count(count)
-		case rest >= 0:
-			return nil, fmt.Errorf("trial: roles %s and %s of %s both lack a Count; only one role can take the remaining nodes", t.Roles[rest].Name, role.Name, t)
-		default:
-			rest = i
-		}
-		if shares[i] < 0 || shares[i] > MaxNodes {
-			return nil, fmt.Errorf("trial: invalid node count %d in %s for role %s (want 0 to %d)", shares[i], t, role.Name, MaxNodes)
-		}
-		left -= shares[i]
-		told = append(told, fmt.Sprintf("%d %s", shares[i], role.Name))
-	}
-	if rest >= 0 && left >= 0 {
-		shares[rest], left = left, 0
-	}
-	if left != 0 {
-		return nil, fmt.Errorf("trial: the roles of %s (%s) do not add up to the trial's %d nodes", t, strings.Join(told, ", "), count)
-	}
-	return shares, nil
 }
 
 // frontNodes returns the serving nodes of a system that has other groups behind them.

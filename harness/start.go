@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/traits"
 )
 
 // A starter brings up the cluster of a trial.
@@ -69,7 +70,7 @@ func (s *starter) start(ctx context.Context) error {
 			return fmt.Errorf("start the auxiliary services of %s: %w", s.trial.Target, err)
 		}
 	}
-	preparesFirst := s.trial.Target.File != "" // Its Prepare completes the readiness check.
+	preparesFirst := traits.Of(&s.trial.Target).StartsClients
 	if preparesFirst {
 		if err := s.unlessExited(starting, s.prepare); err != nil {
 			return s.startError(starting, err)

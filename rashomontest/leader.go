@@ -26,7 +26,10 @@ func (s System) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.L
 		err   error
 	}
 	query := func(node cluster.Node) func(context.Context, string) (bool, error) {
-		return s.as(s.roleOf(c, node)).Leader
+		if r := s.roleOf(c, node); r.Leader != nil || r.Dependency {
+			return r.Leader
+		}
+		return s.Leader
 	}
 	nodes := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return c.State(node) == cluster.Running && query(node) != nil })
 	answers := make(chan answer, len(nodes))
@@ -59,4 +62,8 @@ func (s System) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.L
 		}
 		return harness.Leadership{Node: node}
 	}), nil
+}
+
+func (s System) roleOf(c cluster.Cluster, node cluster.Node) Role {
+	return xslices.Find(s.Roles, func(r Role) bool { return r.Name == c.Role(node) })
 }

@@ -9,15 +9,13 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 )
 
 // ready returns nil if every serving node answers a request or, if only the leader serves, if all listen and one answers.
 // The model may be nil.
-func (s System) ready(ctx context.Context, c cluster.Cluster, model *typedmodel.Workload) error {
+func (s System) ready(ctx context.Context, c cluster.Cluster, serving []cluster.Node, model *typedmodel.Workload) error {
 	var refusals []error
-	serving := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return s.serves(s.roleOf(c, node)) })
 	for _, node := range serving {
 		connection, err := c.Dial(ctx, c.Address(node))
 		if err != nil {

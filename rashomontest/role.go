@@ -1,7 +1,6 @@
 package rashomontest
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/description"
 )
 
 // A Role is one kind of node, such as the servers of a service or the database behind them. Roles start in their
@@ -52,64 +52,54 @@ func (r Role) hasProgram() bool {
 	return r.Package+r.Command+r.Image != "" || r.Containers != nil || r.Main != nil
 }
 
-// roles returns the system's roles. A system that declares none has one without a name.
-func (s System) roles() []Role {
-	if len(s.Roles) == 0 {
-		return []Role{{}}
-	}
-	return s.Roles
-}
-
+// role returns a role with what it inherits. A system that declares none has one without a name.
 func (s System) role(name string) Role {
-	return xslices.Find(s.Roles, func(r Role) bool { return r.Name == name })
+	r := xslices.Find(s.Roles, func(r Role) bool { return r.Name == name })
+	own := r.hasProgram()
+	if !own {
+		r.Package, r.Command, r.Image, r.Containers, r.Main = s.Package, s.Command, s.Image, s.Containers, s.Main
+	}
+	description.Inherit(&r.Args, s.Args, own)
+	description.Inherit(&r.Env, s.Env, own)
+	description.Inherit(&r.Files, s.Files, own)
+	description.Inherit(&r.Init, s.Init, own)
+	return r
 }
 
-func (s System) roleOf(c cluster.Cluster, node cluster.Node) Role {
-	if len(s.Roles) == 0 {
-		return Role{}
-	}
-	return s.role(c.Role(node))
-}
+func (s System) describe() description.System { return description.Each(s.Roles, s.describeRole) }
 
-// as returns the system whose fields say how the nodes of a role run.
-func (s System) as(r Role) System {
-	if r.hasProgram() {
-		s.Package, s.Command, s.Image, s.Containers, s.Main = r.Package, r.Command, r.Image, r.Containers, r.Main
-		s.Args, s.Env, s.Files, s.Init = nil, nil, nil, nil
+func (s System) describeRole(r Role) description.Role {
+	r = s.role(r.Name)
+	role := description.Role{
+		Role: harness.Role{Name: r.Name, Serves: r.Serves, Dependency: r.Dependency, Port: r.Port}, Nodes: r.Nodes,
+		Package: r.Package != "", Main: r.Main != nil, Image: r.Image != "", Service: s.Compose != nil, Example: cluster.Program{Package: r.Package},
 	}
-	if r.Args != nil {
-		s.Args = r.Args
+	if r.Health != nil {
+		role.Health = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
+			return r.Health(ctx, c.Address(node))
+		}
 	}
-	if r.Env != nil {
-		s.Env = r.Env
+	if r.Ready != nil {
+		role.Answer = func(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) error {
+			for _, node := range nodes {
+				if err := r.Ready(ctx, c.Address(node)); err != nil {
+					return fmt.Errorf("%s: %w", node, err)
+				}
+			}
+			return nil
+		}
 	}
-	if r.Files != nil {
-		s.Files = r.Files
-	}
-	if r.Init != nil {
-		s.Init = r.Init
-	}
-	if r.Leader != nil || r.Dependency {
-		s.Leader = r.Leader
-	}
-	s.Port = cmp.Or(r.Port, s.Port)
-	return s
-}
-
-func (s System) serves(r Role) bool {
-	return r.Serves || !r.Dependency && !slices.ContainsFunc(s.Roles, func(other Role) bool { return other.Serves })
+	return role
 }
 
 // validateRoles checks how the nodes of each role run.
-func (s System) validateRoles() error {
-	shared := slices.ContainsFunc(s.roles(), func(r Role) bool { return !r.hasProgram() })
-	own := Role{Package: s.Package, Command: s.Command, Image: s.Image, Containers: s.Containers, Main: s.Main}
-	if !shared && (own.hasProgram() || s.Compose != nil || s.Args != nil || s.Env != nil || s.Files != nil || s.Init != nil) {
+func (s System) validateRoles(roles description.System) error {
+	shared := len(s.Roles) == 0 || slices.ContainsFunc(s.Roles, func(r Role) bool { return !r.hasProgram() })
+	if !shared && (s.role("").hasProgram() || s.Compose != nil || s.Args != nil || s.Env != nil || s.Files != nil || s.Init != nil) {
 		return errors.New("every role has its own program, so that of the System and its Args, Env, Files and Init would apply to no node")
 	}
-	for _, r := range s.roles() {
-		err := s.as(r).validateProgram()
-		switch {
+	for _, r := range roles {
+		switch err := s.validateProgram(s.role(r.Name)); {
 		case len(s.Roles) == 0:
 			return err
 		case r.Name == "" || r.Nodes < 0:
@@ -121,35 +111,4 @@ func (s System) validateRoles() error {
 		}
 	}
 	return nil
-}
-
-// impliedNodes returns the sum of the roles' nodes, or 0 unless all give theirs.
-func (s System) impliedNodes() int {
-	if slices.ContainsFunc(s.Roles, func(r Role) bool { return r.Nodes == 0 }) {
-		return 0
-	}
-	return xslices.Sum(s.Roles, func(r Role) int { return r.Nodes })
-}
-
-func (r Role) converted() harness.Role {
-	role := harness.Role{Name: r.Name, Serves: r.Serves, Dependency: r.Dependency, Port: r.Port}
-	if r.Nodes > 0 {
-		role.Count = func(int) int { return r.Nodes }
-	}
-	if r.Health != nil {
-		role.Health = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
-			return r.Health(ctx, c.Address(node))
-		}
-	}
-	if r.Ready != nil {
-		role.Ready = func(ctx context.Context, c cluster.Cluster) error {
-			for _, node := range xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return c.Role(node) == r.Name }) {
-				if err := r.Ready(ctx, c.Address(node)); err != nil {
-					return fmt.Errorf("%s: %w", node, err)
-				}
-			}
-			return nil
-		}
-	}
-	return role
 }

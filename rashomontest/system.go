@@ -15,9 +15,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
+	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
@@ -169,15 +171,15 @@ func (s System) Trial() (trial harness.Trial, err error) {
 
 // target returns the target. The model may be nil.
 func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
+	roles := s.describe()
 	target := harness.Target{
-		Name: s.name(), Ports: s.Ports, Services: s.services(), Program: s.program, Open: s.open,
-		Ready:      func(ctx context.Context, c cluster.Cluster) error { return s.ready(ctx, c, model) },
+		Name: s.name(), Ports: s.Ports, Services: cluster.Services{Port: s.Port, HostNames: s.HostNames}, World: s.world(roles),
+		Ready:      func(ctx context.Context, c cluster.Cluster) error { return s.ready(ctx, c, roles.Serving(c), model) },
 		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, TombstoneLifetime: s.TombstoneLifetime, StartRestarts: s.StartRestarts,
-		NoCASOfMissingKeys: s.NoCASOfMissingKeys,
-		Roles:              xslices.Map(s.Roles, Role.converted),
-		Defaults:           harness.Defaults{Nodes: cmp.Or(s.Nodes, s.impliedNodes()), Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
+		Program: s.program, Open: s.open, NoCASOfMissingKeys: s.NoCASOfMissingKeys,
+		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
 	}
-	if slices.ContainsFunc(s.roles(), func(r Role) bool { return s.as(r).Leader != nil }) {
+	if s.Leader != nil || slices.ContainsFunc(s.Roles, func(r Role) bool { return r.Leader != nil }) {
 		target.Leaderships = s.leaderships
 	}
 	for _, source := range s.IgnoreLogs {
@@ -187,7 +189,7 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 		}
 		target.IgnoreLogs = append(target.IgnoreLogs, pattern)
 	}
-	err := cmp.Or(s.validateRoles(), s.validate(), s.useDrivers(&target))
+	err := cmp.Or(s.validateRoles(roles), s.validate(), s.useDrivers(&target))
 	if err == nil && s.Compose != nil {
 		err = s.useCompose(&target)
 	}
@@ -206,8 +208,10 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 			return s.Setup(ctx, nodes)
 		}
 	}
-	if err == nil {
-		target.World, target.WorldReason, err = s.world()
+	roles.Compile(&target, "", sim.World(), process.World(), systemtest.Containers())
+	target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, len(target.Services.Names))
+	if err == nil && target.World == nil {
+		err = errors.New(`a System with an Image needs: import _ "github.com/rashomon-io/rashomon/rashomontest/containers"`)
 	}
 	if err == nil {
 		target.Claim, err = s.claim()

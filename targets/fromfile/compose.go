@@ -3,7 +3,6 @@
 package fromfile
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/feature/compose"
 	"github.com/rashomon-io/rashomon/targets/images"
 )
@@ -47,7 +47,7 @@ func (f *file) readCompose() (err error) {
 	for i, entry := range f.Ports {
 		f.Ports[i], _, _ = strings.Cut(entry, ":")
 	}
-	config.Data, _ = f.dataDirs(f.example(), f.defaults()) // validate reports the error.
+	config.Data, _ = f.dataDirs(f.inherited[0], f.example(), f.defaults()) // validate reports the error.
 	if f.project, err = compose.Read(config); err != nil {
 		return fmt.Errorf("compose: %w", err)
 	}
@@ -63,16 +63,7 @@ func (f *file) servesAt(index int) bool {
 	if f.Drivers != nil && f.Drivers.Antithesis && !f.hasClient() {
 		return false // Its commands know their own addresses.
 	}
-	rest := len(f.Nodes)
-	for _, r := range f.Roles {
-		rest -= r.Count
-	}
-	for _, r := range f.Roles {
-		if index -= cmp.Or(r.Count, rest); index < 0 {
-			return f.serves(r)
-		}
-	}
-	return len(f.Roles) == 0
+	return f.roles.Topology(len(f.Nodes)).Serves(cluster.Names(len(f.Nodes))[index])
 }
 
 // runsClientCode reports whether clients are programs, which connect wherever a node sends them.

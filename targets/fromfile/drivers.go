@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,7 +96,7 @@ func (f *file) validateDriverPlace() error {
 		return errors.New("image cannot be combined with service")
 	case d.Service != "" && f.project == nil:
 		return errors.New("service: this key names a Compose service, and requires compose")
-	case f.project == nil && (d.Antithesis || d.Image != "") && f.firstOfRoles((*file).lacksImage) != "":
+	case f.project == nil && (d.Antithesis || d.Image != "") && slices.ContainsFunc(f.inherited, func(r role) bool { return r.Image.isEmpty() && r.Go.isEmpty() }):
 		return errors.New("drivers can run in a container only if the nodes do; add image or compose")
 	case f.project == nil:
 		return nil
@@ -106,14 +107,6 @@ func (f *file) validateDriverPlace() error {
 		return fmt.Errorf("image: the Compose file already has a service named %s; name it under service", driversContainer)
 	}
 	return nil
-}
-
-// lacksImage returns the file's name if its nodes cannot run in containers, or "".
-func (f *file) lacksImage() string {
-	if f.Image.isEmpty() && f.Go.isEmpty() {
-		return f.Name
-	}
-	return ""
 }
 
 func (f *file) validateDriverCommands() error {

@@ -25,7 +25,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
+	"github.com/rashomon-io/rashomon/internal/feature/description"
 	nodeprograms "github.com/rashomon-io/rashomon/internal/feature/programs"
 )
 
@@ -34,11 +36,10 @@ type file struct {
 	path    string          // absolute
 	project *composeProject // of the compose file; nil if there is none
 
-	clientPackage goPackage         // of the client program, if it has one
-	memory, disk  int64             // SimulatedMemory and SimulatedDisk, in bytes
-	byRole        map[string]*file  // the file as it is for the nodes of a role that has keys of its own
-	roleName      string            // of such a file
-	lacksProgram  bool              // this machine lacks the program, so it runs in its image
+	clientPackage goPackage // of the client program, if it has one
+	memory, disk  int64     // SimulatedMemory and SimulatedDisk, in bytes
+	inherited     []role    // the roles, or one without a name, with what they inherit
+	roles         description.System
 	steps         []*step           // all of them, sorted by key
 	notes         []string          // on keys that have no effect
 	chosen        map[string]string // the value of each option
@@ -232,9 +233,10 @@ func (f *file) validate() error {
 	case valueOf(f.StartRestarts) < 0 || valueOf(f.StartRestarts) > harness.MaxStartRestarts:
 		return fmt.Errorf("start-restarts: %d is out of range (want 0 to %d)", *f.StartRestarts, harness.MaxStartRestarts)
 	}
-	if err := cmp.Or(f.splitRoles(), f.validateLimits(), f.eachRole((*file).validateGo), f.eachRole((*file).validateInit), f.validateClientPackage()); err != nil {
+	if err := cmp.Or(f.validateRoles(), f.validateLimits(), f.eachRole(f.validateGo), f.eachRole(f.validateInit), f.validateClientPackage()); err != nil {
 		return err
 	}
+	f.roles = xslices.Map(f.inherited, (&system{file: f}).describe)
 	if err := f.Claims.Validate(); err != nil {
 		return fmt.Errorf("claims: guarantees: %w", err)
 	}
@@ -255,10 +257,10 @@ func (f *file) validate() error {
 	if _, err := f.clientCommand(f.chosen, f.example().Settings); err != nil {
 		return err
 	}
-	return f.eachRole(func(own *file) error {
-		_, err := own.dataDirs(own.example(), f.defaults())
+	return f.eachRole(func(r role) error {
+		_, err := f.dataDirs(r, f.exampleOf(r.Name), f.defaults())
 		if err == nil && f.Compose == "" {
-			_, err = own.program(own.example(), f.defaults())
+			_, err = f.program(r, f.exampleOf(r.Name), f.defaults())
 		}
 		return err
 	})
@@ -317,11 +319,14 @@ func (f *file) validateSteps() error {
 }
 
 // example is a place that shows whether templates can be filled in.
-func (f *file) example() cluster.Place {
+func (f *file) example() cluster.Place { return f.exampleOf("") }
+
+// exampleOf is like example for a node of the role.
+func (f *file) exampleOf(role string) cluster.Place {
 	p := nodeprograms.Placeholder(harness.Target{Ports: f.Ports}, cluster.Names(cluster.MaxNodes), "")
 	p.Node, p.Data = "n1", os.TempDir()
 	if len(f.Roles) > 0 {
-		p.Roles = map[cluster.Node]string{p.Node: cmp.Or(f.roleName, f.Roles[0].Name)}
+		p.Roles = map[cluster.Node]string{p.Node: cmp.Or(role, f.Roles[0].Name)}
 		for i, node := range cluster.Names(cluster.MaxNodes)[1:] {
 			p.Roles[node] = f.Roles[i%len(f.Roles)].Name
 		}

@@ -90,18 +90,18 @@ func (c *clients) unmarshalGo(node ast.Node) error {
 }
 
 // runsOnHost reports whether the file says how to run a node without a container.
-func (f *file) runsOnHost() bool { return len(f.Program) > 0 || !f.Go.isEmpty() }
+func (r role) runsOnHost() bool { return len(r.Program) > 0 || !r.Go.isEmpty() }
 
 // validateGo checks the keys that describe the nodes' Go package.
-func (f *file) validateGo() error {
+func (f *file) validateGo(r role) error {
 	switch {
-	case f.Go.isEmpty() && len(f.Args) > 0 && (len(f.Program) > 0 || f.Compose != ""):
+	case r.Go.isEmpty() && len(r.Args) > 0 && (len(r.Program) > 0 || f.Compose != ""):
 		return errors.New("args: applies only to go, or to image without program; list the arguments of a command in program, or in the Compose file")
-	case f.Go.isEmpty() && len(f.BuildFlags) > 0:
+	case r.Go.isEmpty() && len(r.BuildFlags) > 0:
 		return errors.New("build-flags: applies only to go")
-	case !f.Go.isEmpty() && (len(f.Program) > 0 || !f.Image.isEmpty() || f.Compose != ""):
+	case !r.Go.isEmpty() && (len(r.Program) > 0 || !r.Image.isEmpty() || f.Compose != ""):
 		return errors.New("go: cannot be combined with program, image or compose; keep only one way to start a node")
-	case !f.Go.isEmpty() && f.Go.source == "":
+	case !r.Go.isEmpty() && r.Go.source == "":
 		return errors.New("go: " + wantPackage)
 	}
 	return nil
@@ -122,20 +122,20 @@ func (f *file) validateClientPackage() error {
 const wantPackage = "want a main package: a directory such as ./cmd/store, an import path, or PATH@VERSION"
 
 // goNode returns the package, build flags and arguments of the node at a place.
-func (f *file) goNode(at place) (program cluster.Program, err error) {
-	pkg, err := f.Go.fill(at)
+func (r role) goNode(at place) (program cluster.Program, err error) {
+	pkg, err := r.Go.fill(at)
 	if err != nil {
 		return program, err
 	}
 	if pkg == "" && at.World != "" { // The example place has no world.
-		return program, f.Go.wrong(errors.New("go: the template expands to nothing for " + at.Node + "; " + wantPackage))
+		return program, r.Go.wrong(errors.New("go: the template expands to nothing for " + at.Node + "; " + wantPackage))
 	}
-	flags, err := fillArguments(f.BuildFlags, at)
+	flags, err := fillArguments(r.BuildFlags, at)
 	if err != nil {
 		return program, err
 	}
 	program = programIn(at.Dir, pkg, flags)
-	program.Args, err = fillArguments(f.Args, at)
+	program.Args, err = fillArguments(r.Args, at)
 	return program, err
 }
 

@@ -21,17 +21,17 @@ func (i initialization) texts() []text {
 	return slices.Concat(i.Program, i.Args, slices.Collect(maps.Values(i.Files)))
 }
 
-func (f *file) validateInit() error {
+func (f *file) validateInit(r role) error {
 	switch {
-	case len(f.Init.texts()) > 0 && f.Compose != "":
+	case len(r.Init.texts()) > 0 && f.Compose != "":
 		return errors.New("init: cannot be combined with compose; add a service that the node depends on with the condition service_completed_successfully")
-	case len(f.Init.Program) > 0 && len(f.Init.Args) > 0:
+	case len(r.Init.Program) > 0 && len(r.Init.Args) > 0:
 		return errors.New("init: args cannot be combined with program; list the arguments in program")
-	case len(f.Init.Program) > 0 && !f.Go.isEmpty():
+	case len(r.Init.Program) > 0 && !r.Go.isEmpty():
 		return errors.New("init: program cannot be combined with go; use args, which run the package itself")
 	}
-	for name := range f.Init.Files {
-		if _, rewritten := f.Files[name]; rewritten {
+	for name := range r.Init.Files {
+		if _, rewritten := r.Files[name]; rewritten {
 			return fmt.Errorf("init: file %s is both here and under files, which would overwrite it at each start", name)
 		}
 	}

@@ -116,3 +116,7 @@ func (s *system) askLeadership(ctx context.Context, a *asker, node cluster.Node,
 	}
 	return claims, nil
 }
+
+func (f *file) roleOf(c cluster.Cluster, node cluster.Node) role {
+	return xslices.Find(f.Roles, func(r role) bool { return r.Name == c.Role(node) })
+}

@@ -66,72 +66,72 @@ func (p place) Others(addresses map[cluster.Node]string) map[cluster.Node]string
 }
 
 // fits returns nil, or why nodes cannot run in the world of that name.
-func (f *file) fits(world string) error {
+func (f *file) fits(r role, world string) error {
 	switch {
 	case world == sim.World().Name():
-	case cluster.Contained(world) && world != choice.Docker && !f.Go.isEmpty():
+	case cluster.Contained(world) && world != choice.Docker && !r.Go.isEmpty():
 		return errors.New("go: a Go package cannot run in a pod; use --world sim, process, netns or docker, or replace go with image")
-	case cluster.Contained(world) && f.Go.isEmpty() && f.Image.isEmpty() && f.project == nil:
+	case cluster.Contained(world) && r.Go.isEmpty() && r.Image.isEmpty() && f.project == nil:
 		return errors.New("missing key \"image\", which is required to run nodes in containers; add it, or use --world process")
 	case world != choice.Docker && f.project != nil:
 		return errors.New("a target that uses a Compose file requires --world docker or sim")
-	case world != "" && world != choice.Netns && world != choice.Docker && f.needsAddresses() != "":
-		return fmt.Errorf("the target file %s, which requires --world netns, docker or sim", f.needsAddresses())
+	case world != "" && world != choice.Netns && world != choice.Docker && f.needsAddresses(r) != "":
+		return fmt.Errorf("%s, which requires --world netns, docker or sim", f.needsAddresses(r))
 	}
 	return nil
 }
 
 // program is how the node at a place is run.
-func (f *file) program(at cluster.Place, options map[string]string) (program cluster.Program, err error) {
-	if err := f.fits(at.World); err != nil {
+func (f *file) program(r role, at cluster.Place, options map[string]string) (program cluster.Program, err error) {
+	if err := f.fits(r, at.World); err != nil {
 		return program, err
 	}
 	if f.project != nil {
 		return f.project.Node(at, options)
 	}
 	from := place{at, filepath.Dir(f.path), options}
-	contained := cluster.Contained(at.World) || at.World == sim.World().Name() && f.simulatesImage()
+	contained := cluster.Contained(at.World) || at.World == sim.World().Name() && f.simulatesImage(r)
 	from.onlyMembers()
 	fill := func(t text) string {
 		said, wrong := t.fill(from)
 		err = cmp.Or(err, wrong)
 		return said
 	}
-	if command := xslices.Map(f.Program, fill); len(command) > 0 {
+	if command := xslices.Map(r.Program, fill); len(command) > 0 {
 		program.Path, program.Args = from.executable(command[0], contained), command[1:]
 	}
-	if !f.Go.isEmpty() {
-		if program, err = f.goNode(from); err != nil {
+	if !r.Go.isEmpty() {
+		if program, err = r.goNode(from); err != nil {
 			return program, err
 		}
-	} else if len(f.Args) > 0 && err == nil {
-		program.Args, err = fillArguments(f.Args, from)
+	} else if len(r.Args) > 0 && err == nil {
+		program.Args, err = fillArguments(r.Args, from)
 	}
-	for _, name := range slices.Sorted(maps.Keys(f.Environment)) {
-		program.Env = append(program.Env, name+"="+fill(f.Environment[name]))
-	}
-	if err == nil {
-		program.Files, err = fillFiles(f.Files, from)
+	for _, name := range slices.Sorted(maps.Keys(r.Environment)) {
+		program.Env = append(program.Env, name+"="+fill(r.Environment[name]))
 	}
 	if err == nil {
-		program.Init, err = f.Init.fill(from, contained)
+		program.Files, err = fillFiles(r.Files, from)
 	}
-	image := fill(f.Image)
-	program.Container = cluster.Container{Image: image, Equivalent: images.Equivalent(image), Only: !f.runsOnHost() || contained && at.World == sim.World().Name()}
+	if err == nil {
+		program.Init, err = r.Init.fill(from, contained)
+	}
+	image := fill(r.Image)
+	program.Container = cluster.Container{Image: image, Equivalent: images.Equivalent(image), Only: !r.runsOnHost() || contained && at.World == sim.World().Name()}
 	return program, err
 }
 
 // dataDirs returns cluster.Program.DataDirs of the node at a place. An entry that is empty for
 // this node is left out.
-func (f *file) dataDirs(at cluster.Place, options map[string]string) ([]string, error) {
-	if f.Data == nil {
+func (f *file) dataDirs(r role, at cluster.Place, options map[string]string) ([]string, error) {
+	if r.Data == nil {
 		return nil, nil
 	}
-	if len(f.Data) > cluster.MaxDataDirs {
-		return nil, fmt.Errorf("data: too many directories: %d (the limit is %d)", len(f.Data), cluster.MaxDataDirs)
+	if len(r.Data) > cluster.MaxDataDirs {
+		return nil, fmt.Errorf("data: too many directories: %d (the limit is %d)", len(r.Data), cluster.MaxDataDirs)
 	}
 	dirs := []string{}
-	for _, entry := range f.Data {
+	for _, entry := range r.Data {
 		dir, err := entry.fill(place{at, filepath.Dir(f.path), options})
 		switch {
 		case err != nil:

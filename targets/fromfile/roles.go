@@ -11,10 +11,14 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/description"
 )
 
 // A role is what some nodes are and others are not.
 type role struct {
+	ownKeys      bool // whether it had any before it inherited
+	lacksProgram bool // this machine lacks the program, so it runs in its image
+
 	Name       string `json:"name" jsonschema:"name of the role, such as router"`
 	Count      int    `json:"count,omitempty" jsonschema:"number of nodes with this role (default: all remaining nodes); if every role has one, their sum is the default number of nodes"`
 	Serves     bool   `json:"serves,omitempty" jsonschema:"whether clients connect to these nodes; if no role sets it, clients connect to all nodes that are not dependencies"`
@@ -37,77 +41,56 @@ type role struct {
 
 func (r role) namesProgram() bool { return len(r.Program) > 0 || !r.Go.isEmpty() || !r.Image.isEmpty() }
 
-func (f *file) namesProgram() bool { return f.runsOnHost() || !f.Image.isEmpty() || f.Compose != "" }
-
 // hasOwnKeys reports whether the role says anything about how its nodes run.
 func (r role) hasOwnKeys() bool {
 	return r.namesProgram() || r.Port != nil || len(r.Args)+len(r.BuildFlags)+len(r.Environment)+len(r.Files)+len(r.Init.texts())+len(r.Data) > 0
 }
 
-// splitRoles gives each role with keys of its own a copy of the file that has those.
-func (f *file) splitRoles() error {
-	f.byRole = map[string]*file{}
+func (f *file) namesProgram() bool { return f.inherit(role{}).namesProgram() || f.Compose != "" }
+
+// validateRoles checks the roles, and sets f.inherited.
+func (f *file) validateRoles() error {
 	for _, r := range f.Roles {
 		switch {
 		case r.Count < 0 || r.Count > harness.MaxNodes:
 			return fmt.Errorf("roles: %s: count: %d is out of range (want 1 to %d)", r.Name, r.Count, harness.MaxNodes)
 		case r.Dependency && r.Serves:
 			return fmt.Errorf("roles: %s: a dependency cannot serve the clients; remove one of the two keys", r.Name)
-		case !r.hasOwnKeys():
-		case f.Compose != "":
+		case r.hasOwnKeys() && f.Compose != "":
 			return fmt.Errorf("roles: %s: with compose, the Compose file says how nodes run; move the role's settings there", r.Name)
-		default:
-			f.byRole[r.Name] = f.withKeysOf(r)
 		}
 	}
 	shared := len(f.Roles) == 0 || slices.ContainsFunc(f.Roles, func(r role) bool { return !r.namesProgram() })
 	if !shared && (f.namesProgram() || len(f.Args)+len(f.BuildFlags)+len(f.Files)+len(f.Init.texts())+len(f.Data) > 0) {
 		return errors.New("every role has its own program, so the file's program, go, image, args, build-flags, files, init and data would apply to no node; move them into a role")
 	}
+	f.inherited = description.Each(f.Roles, f.inherit)
 	return nil
 }
 
-// withKeysOf returns a copy of the file for a role. One with its own program inherits only the environment and the port.
-func (f *file) withKeysOf(r role) *file {
-	own := *f
-	own.roleName, own.byRole, own.Port = r.Name, nil, cmp.Or(r.Port, f.Port)
-	if r.namesProgram() {
-		own.Program, own.Go, own.Image = r.Program, r.Go, r.Image
-		own.Args, own.BuildFlags, own.Files, own.Init, own.Data = nil, nil, nil, initialization{}, nil
+// inherit adds the file's keys to a role's. Their environments merge.
+func (f *file) inherit(r role) role {
+	own, environment := r.namesProgram(), map[string]text{}
+	r.ownKeys = r.hasOwnKeys()
+	if !own {
+		r.Program, r.Go, r.Image = f.Program, f.Go, f.Image
 	}
-	for to, given := range map[*[]text][]text{&own.Args: r.Args, &own.BuildFlags: r.BuildFlags, &own.Data: r.Data} {
-		if given != nil {
-			*to = given
-		}
-	}
-	if r.Files != nil {
-		own.Files = r.Files
-	}
-	if len(r.Init.texts()) > 0 {
-		own.Init = r.Init
-	}
-	own.Environment = map[string]text{}
-	maps.Copy(own.Environment, f.Environment)
-	maps.Copy(own.Environment, r.Environment)
-	return &own
+	description.Inherit(&r.Args, f.Args, own)
+	description.Inherit(&r.BuildFlags, f.BuildFlags, own)
+	description.Inherit(&r.Files, f.Files, own)
+	description.Inherit(&r.Init, f.Init, own)
+	description.Inherit(&r.Data, f.Data, own)
+	maps.Copy(environment, f.Environment)
+	maps.Copy(environment, r.Environment)
+	r.Environment, r.Port = environment, cmp.Or(r.Port, f.Port)
+	return r
 }
 
-// ofRole returns the file that says how the nodes of a role run.
-func (f *file) ofRole(name string) *file { return cmp.Or(f.byRole[name], f) }
-
-// ofRoles returns the different files that say how nodes run.
-func (f *file) ofRoles() []*file {
-	if len(f.byRole) == 0 {
-		return []*file{f}
-	}
-	return xslices.Distinct(xslices.Map(f.Roles, func(r role) *file { return f.ofRole(r.Name) }))
-}
-
-// eachRole calls check for each of those files, and names the role in its error.
-func (f *file) eachRole(check func(*file) error) error {
-	for _, own := range f.ofRoles() {
-		if err := check(own); err != nil && own.roleName != "" {
-			return fmt.Errorf("roles: %s: %w", own.roleName, err)
+// eachRole returns the first error of check. It names the role if that has keys of its own.
+func (f *file) eachRole(check func(role) error) error {
+	for _, r := range f.inherited {
+		if err := check(r); err != nil && r.ownKeys {
+			return fmt.Errorf("roles: %s: %w", r.Name, err)
 		} else if err != nil {
 			return err
 		}
@@ -115,53 +98,37 @@ func (f *file) eachRole(check func(*file) error) error {
 	return nil
 }
 
-// firstOfRoles returns the first text that describe returns for one of those files, or "".
-func (f *file) firstOfRoles(describe func(*file) string) string {
-	return cmp.Or(xslices.Map(f.ofRoles(), describe)...)
+// firstOfRoles returns the first text that describe returns for a role, or "".
+func (f *file) firstOfRoles(describe func(role) string) string {
+	return cmp.Or(xslices.Map(f.inherited, describe)...)
 }
 
-// impliedNodes returns the sum of the roles' counts, or 0 unless all have one.
-func (f *file) impliedNodes() int {
-	if slices.ContainsFunc(f.Roles, func(r role) bool { return r.Count <= 0 }) {
-		return 0
+// role returns the role with a name, or else the first, with what it inherits.
+func (f *file) role(name string) role {
+	return f.inherited[max(slices.IndexFunc(f.inherited, func(r role) bool { return r.Name == name }), 0)]
+}
+
+// describe translates a role that has inherited.
+func (s *system) describe(r role) description.Role {
+	d := description.Role{
+		Role: harness.Role{Name: r.Name, Serves: r.Serves, Dependency: r.Dependency}, Nodes: r.Count,
+		Package: !r.Go.isEmpty(), Image: !r.runsOnHost() && s.Compose == "", Service: s.Compose != "", Addresses: s.needsAddresses(r),
 	}
-	return xslices.Sum(f.Roles, func(r role) int { return r.Count })
-}
-
-// roleOf returns the declaration of a node's role, which is zero if there are none.
-func (f *file) roleOf(c cluster.Cluster, node cluster.Node) role {
-	return xslices.Find(f.Roles, func(r role) bool { return r.Name == c.Role(node) })
-}
-
-// serves reports whether clients connect to the nodes of the role.
-func (f *file) serves(r role) bool {
-	return r.Serves || !r.Dependency && !slices.ContainsFunc(f.Roles, func(other role) bool { return other.Serves })
-}
-
-// serving are the nodes that clients ask.
-func (f *file) serving(c cluster.Cluster) []cluster.Node {
-	return xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return f.serves(f.roleOf(c, node)) })
-}
-
-// roles returns harness.Target.Roles.
-func (s *system) roles() []harness.Role {
-	return xslices.Map(s.Roles, func(r role) harness.Role {
-		converted := harness.Role{Name: r.Name, Serves: r.Serves, Dependency: r.Dependency, Port: valueOf(r.Port)}
-		if r.Count > 0 {
-			converted.Count = func(int) int { return r.Count }
+	d.Example, _ = s.exampleProgram(r) // validate reports the error.
+	if r.Port != s.Port {
+		d.Port = *r.Port
+	}
+	if r.Health != nil {
+		d.Health = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
+			return s.askAll(ctx, c, "health", r.Health, []cluster.Node{node})
 		}
-		if r.Health != nil {
-			converted.Health = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
-				return s.askAll(ctx, c, "health", r.Health, []cluster.Node{node})
-			}
+	}
+	if r.Ready != nil {
+		d.Answer = func(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) error {
+			return s.allAnswer(ctx, c, r.Ready, nodes)
 		}
-		if r.Ready != nil {
-			converted.Ready = func(ctx context.Context, c cluster.Cluster) error {
-				return s.allAnswer(ctx, c, r.Ready, xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return c.Role(node) == r.Name }))
-			}
-		}
-		return converted
-	})
+	}
+	return d
 }
 
 // Of returns those of the addresses that belong to the nodes of a role.

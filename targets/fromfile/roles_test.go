@@ -51,7 +51,7 @@ func TestRolesChooseTheWorld(t *testing.T) {
 		"program: [sh], port: 6379":                   "netns",
 		"image: redis, program: [no-such-executable]": "docker",
 	} {
-		if want == "sim" && choice.Host.MixObstacle("") != "" {
+		if want == "sim" && choice.Host != (choice.Platform{OS: "linux", Arch: "amd64"}) {
 			want = "only linux/amd64"
 		}
 		target, err := Target(write(t, roleClient+"roles: [{name: db, count: 1, "+db+"}, {name: api, go: .}]"))

@@ -11,10 +11,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/process"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // A launcher is a simulated cluster. Launch starts a program as a deterministic process on the
@@ -32,7 +30,7 @@ func (f *file) commandObstacle() string {
 	if f.Drivers != nil {
 		return "the drivers' commands are simulated only with --world sim"
 	}
-	if slices.ContainsFunc(f.Roles, func(r role) bool { return r.Dependency && f.ofRole(r.Name).Go.isEmpty() }) {
+	if slices.ContainsFunc(f.roles, func(r description.Role) bool { return r.Dependency && !r.Package }) {
 		return "" // The simulation then runs executables anyway.
 	}
 	for _, s := range f.steps {
@@ -43,35 +41,21 @@ func (f *file) commandObstacle() string {
 	return ""
 }
 
-// mixObstacle returns why executables beside Go packages keep the simulation from being the default, or "".
-func (f *file) mixObstacle() string {
-	executables := xslices.Filter(f.Roles, func(r role) bool { return f.ofRole(r.Name).Go.isEmpty() })
-	if len(executables) == 0 {
-		return ""
+// simulationReason says why the simulation is the default.
+func (f *file) simulationReason() string {
+	nodes, world := "the nodes", choice.Process
+	if slices.ContainsFunc(f.Roles, func(r role) bool { return r.Dependency }) {
+		nodes += " under test"
 	}
-	return choice.Host.MixObstacle(xslices.Find(executables, func(r role) bool { return !r.Dependency }).Name)
-}
-
-// toolchainObstacle returns why no installed Go toolchain can build the nodes' package for the simulation, or "".
-func (f *file) toolchainObstacle() string {
-	program, err := f.exampleProgram()
-	if err != nil || program.Package == "" { // A trial reports the error.
-		return ""
+	if f.firstOfRoles(f.needsAddresses) != "" {
+		world = choice.Netns
 	}
-	return gobuild.SimulationObstacle(program)
-}
-
-// realWorld returns the name of the simplest world that runs the file's nodes as real processes.
-func (f *file) realWorld() string {
-	if f.firstOfRoles((*file).needsAddresses) != "" {
-		return choice.Netns
-	}
-	return process.World().Name()
+	return nodes + " are Go packages (--world " + world + " runs them as real processes)"
 }
 
 // simulatesImage reports whether the nodes use their image in the simulation. They do if they would in their default world.
-func (f *file) simulatesImage() bool {
-	return f.project != nil || !f.runsOnHost() || !f.Image.isEmpty() && f.Trial.World == choice.Docker || f.lacksProgram ||
+func (f *file) simulatesImage(r role) bool {
+	return !r.runsOnHost() || !r.Image.isEmpty() && f.Trial.World == choice.Docker || r.lacksProgram ||
 		f.Drivers != nil && (f.Drivers.Antithesis || f.Drivers.Image != "")
 }
 

@@ -15,8 +15,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/description"
+	"github.com/rashomon-io/rashomon/internal/trial/traits"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/targets/options"
 )
@@ -51,15 +54,20 @@ func Target(word string) (harness.Target, error) {
 		Program: s.runs(chosen), Settings: f.settings(), Defaults: f.Trial.defaults(filepath.Dir(f.path)),
 	}
 	target.World, target.WorldReason = f.world()
-	for _, own := range f.ofRoles() {
-		own.lacksProgram = own.onlyInImage() != ""
+	for i, r := range f.inherited {
+		f.inherited[i].lacksProgram = f.onlyInImage(r) != ""
 	}
+	description.System(xslices.Map(f.inherited, s.describe)).Compile(&target, f.commandObstacle(), sim.World(), netnsWorld())
+	if target.World != nil {
+		target.WorldReason = cmp.Or(target.WorldReason, f.simulationReason())
+	}
+	traits.Of(&target).Portable, traits.Of(&target).StartsClients = true, true
 	target.Install = f.install()
 	target.Services.Port = valueOf(f.Port)
 	if f.StartRestarts != nil {
 		target.StartRestarts = cmp.Or(*f.StartRestarts, -1)
 	}
-	if f.Trial.World == choice.Sim && f.Port == nil && f.firstOfRoles((*file).needsAddresses) != "" && !slices.ContainsFunc(f.ofRoles(), (*file).simulatesImage) {
+	if f.Trial.World == choice.Sim && f.Port == nil && f.firstOfRoles(f.needsAddresses) != "" && !slices.ContainsFunc(f.inherited, f.simulatesImage) {
 		target.Services.Port = choice.UsualPort // with which simulated programs have addresses of their own
 	}
 	target.NoFailover, target.LeaderOnly = f.Failover != nil && !*f.Failover, f.LeaderOnly
@@ -72,7 +80,6 @@ func Target(word string) (harness.Target, error) {
 	}
 	compiled := func(p pattern) *regexp.Regexp { return p.Regexp }
 	target.LogPatterns, target.IgnoreLogs = xslices.Map(f.Logs.Patterns, compiled), xslices.Map(f.Logs.Ignore, compiled)
-	target.Roles, target.Defaults.Nodes = s.roles(), cmp.Or(target.Defaults.Nodes, f.impliedNodes())
 	if to := chosen[upgrade]; to != "" {
 		other := maps.Clone(chosen)
 		other[version] = to
@@ -113,7 +120,7 @@ func Target(word string) (harness.Target, error) {
 func Fits(path, world string) error {
 	f, err := read(path)
 	if err == nil {
-		if err = f.eachRole(func(own *file) error { return own.fits(world) }); err != nil {
+		if err = f.eachRole(func(r role) error { return f.fits(r, world) }); err != nil {
 			err = inFile(path, err)
 		}
 	}
@@ -127,12 +134,12 @@ func (s *system) runs(options map[string]string) func(cluster.Place) cluster.Pro
 		s.places.Store(p.Node, p)
 		var program cluster.Program
 		p, err := s.withSettings(p)
-		own := s.ofRole(p.Roles[p.Node])
+		r := s.role(p.Roles[p.Node])
 		if err == nil {
-			program, err = own.program(p, options)
+			program, err = s.program(r, p, options)
 		}
 		if err == nil {
-			program.DataDirs, err = own.dataDirs(p, options)
+			program.DataDirs, err = s.dataDirs(r, p, options)
 		}
 		program.SimulatedMemory, program.SimulatedDisk = s.memory, s.disk
 		if err != nil {

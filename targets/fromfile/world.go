@@ -1,7 +1,6 @@
 package fromfile
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -52,8 +51,7 @@ func (p place) Hosts() map[cluster.Node]string {
 	return hosts
 }
 
-// world returns the file's default world and the reason for it, or nil if any real world will do.
-// The reason then says why Go packages are not simulated.
+// world returns the world that the file names or that its images require, and the reason, or nil.
 func (f *file) world() (cluster.World, string) {
 	for _, world := range []cluster.World{sim.World(), process.World(), netnsWorld(), dockerWorld()} {
 		if world.Name() == f.Trial.World {
@@ -63,42 +61,20 @@ func (f *file) world() (cluster.World, string) {
 	if d := f.Drivers; d != nil && (d.Antithesis || d.Image != "") && f.Compose == "" {
 		return dockerWorld(), "the drivers run in containers"
 	}
-	if missing := f.firstOfRoles((*file).onlyInImage); missing != "" {
+	if missing := f.firstOfRoles(f.onlyInImage); missing != "" {
 		return dockerWorld(), "the target file has an image, and " + missing + " is not on this machine"
 	}
-	if f.Compose == "" && slices.ContainsFunc(f.ofRoles(), func(own *file) bool { return !own.runsOnHost() }) && len(f.byRole) > 0 {
-		return nil, "" // The default is docker.
-	}
-	packages := slices.ContainsFunc(f.ofRoles(), func(own *file) bool { return !own.Go.isEmpty() })
-	t := choice.Target{Package: packages, Simulate: packages, Obstacle: f.commandObstacle()}
-	if t.Package && t.Obstacle == "" {
-		t.Obstacle = cmp.Or(f.mixObstacle(), f.firstOfRoles((*file).toolchainObstacle))
-	}
-	if need := f.firstOfRoles((*file).needsAddresses); need != "" && f.ofRoles()[0].runsOnHost() && f.Compose == "" {
-		t.Addresses = "the target file " + need
-	}
-	switch world, reason, _ := choice.Host.Choose(t, ""); world { // a default is never an error
-	case choice.Sim:
-		nodes := "the nodes"
-		if slices.ContainsFunc(f.Roles, func(r role) bool { return r.Dependency }) {
-			nodes += " under test"
-		}
-		return sim.World(), nodes + " are Go packages (--world " + f.realWorld() + " runs them as real processes)"
-	case choice.Netns:
-		return netnsWorld(), reason
-	default:
-		return nil, reason
-	}
+	return nil, ""
 }
 
 // onlyInImage returns the program's executable if the file has an image and this machine lacks the
 // executable. A path in .Dir or .Data cannot be the image's.
-func (f *file) onlyInImage() string {
-	if f.Image.isEmpty() || len(f.Program) == 0 || f.Program[0].isEmpty() ||
-		slices.ContainsFunc(fieldsIn(f.Program[0].template.Root), func(field string) bool { return field == "Dir" || field == "Data" }) {
+func (f *file) onlyInImage(r role) string {
+	if r.Image.isEmpty() || len(r.Program) == 0 || r.Program[0].isEmpty() ||
+		slices.ContainsFunc(fieldsIn(r.Program[0].template.Root), func(field string) bool { return field == "Dir" || field == "Data" }) {
 		return ""
 	}
-	program, err := f.exampleProgram()
+	program, err := f.exampleProgram(r)
 	if err != nil || program.Container.Image == "" {
 		return ""
 	}
@@ -109,48 +85,50 @@ func (f *file) onlyInImage() string {
 }
 
 // exampleProgram returns the program of a node, without a cluster.
-func (f *file) exampleProgram() (cluster.Program, error) { return f.program(f.example(), f.chosen) }
+func (f *file) exampleProgram(r role) (cluster.Program, error) {
+	return f.program(r, f.exampleOf(r.Name), f.chosen)
+}
 
 func (f *file) validateWorld() error {
 	if world, _ := f.world(); f.Trial.World != "" && (world == nil || world.Name() != f.Trial.World) {
 		return fmt.Errorf("trial: world: invalid value %q (want sim, process, netns or docker)", f.Trial.World)
 	}
-	return f.eachRole((*file).validatePlace)
+	return f.eachRole(f.validatePlace)
 }
 
 // validatePlace checks the port, and that the nodes can run in the world that the file names.
-func (f *file) validatePlace() error {
-	if last := math.MaxUint16 - len(f.Ports); f.Port != nil && (*f.Port < 1 || *f.Port > last) {
-		return fmt.Errorf("port: %d is out of range (want 1 to %d)", *f.Port, last)
+func (f *file) validatePlace(r role) error {
+	if last := math.MaxUint16 - len(f.Ports); r.Port != nil && (*r.Port < 1 || *r.Port > last) {
+		return fmt.Errorf("port: %d is out of range (want 1 to %d)", *r.Port, last)
 	}
-	if f.Port != nil && f.Compose != "" {
+	if r.Port != nil && f.Compose != "" {
 		return errors.New("port: cannot be combined with compose; write each entry of nodes as SERVICE:PORT")
 	}
 	if f.Trial.World == "" {
 		return nil
 	}
-	if f.Trial.World != choice.Docker && f.Trial.World != choice.Sim && !f.runsOnHost() {
+	if f.Trial.World != choice.Docker && f.Trial.World != choice.Sim && !r.runsOnHost() {
 		return errors.New("trial: world: a target without program runs only in docker or sim")
 	}
 	if f.Compose != "" {
 		return nil
 	}
-	if err := f.fits(f.Trial.World); err != nil {
+	if err := f.fits(r, f.Trial.World); err != nil {
 		return fmt.Errorf("trial: world: %w", err)
 	}
 	return nil
 }
 
 // needsAddresses returns what in the file requires an IP address for each node, or "".
-func (f *file) needsAddresses() string {
+func (f *file) needsAddresses(r role) string {
 	if f.HostNames {
-		return "sets host-names"
+		return "the target file sets host-names"
 	}
-	if f.Port != nil {
-		return fmt.Sprintf("gives every node the port %d", *f.Port)
+	if r.Port != nil {
+		return fmt.Sprintf("the target file gives every node the port %d", *r.Port)
 	}
 	var used []string
-	for _, t := range slices.Concat(f.Program, f.Args, f.Data, f.Init.texts(), slices.Collect(maps.Values(f.Environment)), slices.Collect(maps.Values(f.Files))) {
+	for _, t := range slices.Concat(r.Program, r.Args, r.Data, r.Init.texts(), slices.Collect(maps.Values(r.Environment)), slices.Collect(maps.Values(r.Files))) {
 		if !t.isEmpty() {
 			for _, defined := range t.template.Templates() {
 				used = append(used, fieldsIn(defined.Root)...)
@@ -159,7 +137,7 @@ func (f *file) needsAddresses() string {
 	}
 	for _, field := range addressFields {
 		if slices.Contains(used, field) {
-			return "uses ." + field
+			return "the target file uses ." + field
 		}
 	}
 	return ""

@@ -22,7 +22,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
@@ -156,8 +155,7 @@ func New(ctx context.Context, c Config) *Mix {
 
 // isUnmodified reports whether the target's nodes use the simulation's operating system, unlike a [cluster.Program.Run].
 func isUnmodified(target harness.Target) bool {
-	program, err := programs.First(target, sim.World().Name())
-	return err == nil && program.Main != nil || programs.UsesProcesses(target)
+	return programs.Kinds(target).Main || programs.UsesProcesses(target)
 }
 
 // fieldsOf returns the settings of t that every seed keeps.

@@ -128,11 +128,7 @@ func (s *schedule) repeatAtOwnRate(f fault, length, gap span) {
 
 // testedNodes returns the nodes that are not dependencies, in a cluster of a size, which is 0 if it is unknown.
 func testedNodes(target harness.Target, size int) []cluster.Node {
-	nodes := cluster.Names(size)
-	roles := programs.Placeholder(target, nodes, "").Roles
-	return slices.DeleteFunc(nodes, func(node cluster.Node) bool {
-		return slices.ContainsFunc(target.Roles, func(r harness.Role) bool { return r.Dependency && r.Name == roles[node] })
-	})
+	return programs.Topology(target, size).Tested(cluster.Names(size))
 }
 
 // mayElect reports whether a role may have a leader: the target names one, or a role under test is behind the servers.

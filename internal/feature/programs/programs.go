@@ -4,12 +4,16 @@ package programs
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
+	"github.com/rashomon-io/rashomon/internal/trial/traits"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
 // First returns the program of the first node in the named world, of a cluster that has one node of each role.
@@ -33,16 +37,30 @@ func OfRoles(target harness.Target, world string) (programs []cluster.Program, e
 	return programs, err
 }
 
-// UsesPackages reports whether any node of the target is a Go package.
-func UsesPackages(target harness.Target) bool {
-	// A target may refuse either world.
-	return slices.ContainsFunc([]string{"sim", "netns"}, func(world string) bool { return len(Packages(harness.Trial{Target: target}, world)) > 0 })
+// Kinds returns what the target's nodes are. Unless its description has declared that, its Program is called with placeholders.
+func Kinds(target harness.Target) choice.Target {
+	if declared := traits.Of(&target); declared.Program == reflect.ValueOf(target.Program).Pointer() {
+		return declared.Nodes
+	}
+	contained, _ := OfRoles(target, choice.Docker) // A target may refuse any world.
+	first, refused := First(target, choice.Sim)
+	if refused != nil {
+		first, refused = First(target, choice.Docker)
+	}
+	packages := slices.ContainsFunc([]string{choice.Sim, choice.Netns}, func(world string) bool { return len(Packages(harness.Trial{Target: target}, world)) > 0 })
+	return choice.Target{
+		Package: packages, Main: nodekind.Of(first) == nodekind.Main, Separate: refused == nil && !first.IsFunction() && !packages,
+		ImageOnly: slices.ContainsFunc(contained, func(p cluster.Program) bool { return p.Container.Only }),
+	}
 }
+
+// UsesPackages reports whether any node of the target is a Go package.
+func UsesPackages(target harness.Target) bool { return Kinds(target).Package }
 
 // UsesProcesses reports whether the simulation runs the target's nodes as processes of their own, which needs the patched runtime.
 func UsesProcesses(target harness.Target) bool {
-	program, err := First(target, choice.Sim)
-	return target.File != "" || err == nil && !program.IsFunction() || UsesPackages(target)
+	kinds := Kinds(target)
+	return kinds.Separate || kinds.Package
 }
 
 // Packages returns the programs with a Package among those of the trial's nodes, their upgrades, and
@@ -87,7 +105,7 @@ func Packages(trial harness.Trial, world string) (programs []cluster.Program) {
 func Placeholder(target harness.Target, nodes []cluster.Node, world string) cluster.Place {
 	const address = "127.0.0.1:1"
 	place := cluster.Place{
-		World: world, Listen: address, Roles: roles(target, nodes),
+		World: world, Listen: address, Roles: Topology(target, len(nodes)).Roles,
 		Peers: map[cluster.Node]string{}, Ports: map[string]cluster.Port{}, Public: map[cluster.Node]map[string]string{},
 	}
 	for _, node := range nodes {
@@ -99,37 +117,15 @@ func Placeholder(target harness.Target, nodes []cluster.Node, world string) clus
 	return place
 }
 
-// roles assigns the target's roles in order, as a trial does if their counts are valid.
-func roles(target harness.Target, nodes []cluster.Node) map[cluster.Node]string {
-	if len(target.Roles) == 0 {
-		return nil
-	}
-	rest := len(nodes)
-	for _, role := range target.Roles {
-		if role.Count != nil {
-			rest -= role.Count(len(nodes))
-		}
-	}
-	var names []string
-	for _, role := range target.Roles {
-		count := rest
-		if role.Count != nil {
-			count = role.Count(len(nodes))
-		}
-		names = append(names, slices.Repeat([]string{role.Name}, min(max(count, 0), len(nodes)))...)
-	}
-	assigned := map[cluster.Node]string{}
-	for i, node := range nodes {
-		assigned[node] = target.Roles[0].Name
-		if i < len(names) {
-			assigned[node] = names[i]
-		}
-	}
-	return assigned
+// Topology returns the roles of so many nodes. A trial reports it if they do not fit.
+func Topology(target harness.Target, nodes int) topology.Topology {
+	t, _ := topology.Assign("", xslices.Map(target.Roles, func(r harness.Role) topology.Role {
+		return topology.Role{Name: r.Name, Count: r.Count, Serves: r.Serves, Dependency: r.Dependency}
+	}), nodes)
+	return t
 }
 
 // Groups counts the target's groups of nodes; see package topology.
 func Groups(target harness.Target) int {
-	serves := slices.ContainsFunc(target.Roles, func(r harness.Role) bool { return r.Serves })
-	return 1 + xslices.Count(target.Roles, func(r harness.Role) bool { return r.Dependency || serves && !r.Serves })
+	return 1 + len(target.Roles) - len(Topology(target, max(len(target.Roles), target.Defaults.Nodes)).Serving)
 }

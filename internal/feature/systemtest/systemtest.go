@@ -13,9 +13,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
-// Containers returns the docker world. It is nil unless the program imports rashomontest/containers, which
+// Containers returns the docker world. It returns nil unless the program imports rashomontest/containers, which
 // keeps Docker's modules out of other programs.
-var Containers func() cluster.World
+var Containers = func() cluster.World { return nil }
 
 // tooSlow are the anomalies that a longer recovery timeout may remove.
 var tooSlow = []anomaly.Name{anomaly.NoRecovery, anomaly.NoProgress, anomaly.NoCatchUp, anomaly.MembersDiffer}

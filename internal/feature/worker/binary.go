@@ -22,10 +22,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
-	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 	"github.com/rashomon-io/rashomon/internal/world/patch"
 )
 
@@ -73,8 +71,7 @@ func Self(ctx context.Context, program string, trial harness.Trial, progress io.
 
 // NeedsPatchedRuntime reports whether the target cannot be simulated at all without the patched runtime.
 func NeedsPatchedRuntime(target harness.Target) bool {
-	program, err := programs.First(target, choice.Sim)
-	return programs.UsesProcesses(target) || err == nil && nodekind.Of(program) == nodekind.Main
+	return programs.UsesProcesses(target) || programs.Kinds(target).Main
 }
 
 // running returns the running executable as a worker.

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/trial/traits"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
@@ -22,7 +23,7 @@ func BuildPackages(ctx context.Context, trial harness.Trial, progress io.Writer)
 			return err
 		}
 	}
-	if target.File != "" && target.Install != nil {
+	if traits.Of(&target).StartsClients && target.Install != nil {
 		return target.Install(ctx, trial.World.Name(), report)
 	}
 	return nil

@@ -12,9 +12,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/trial/traits"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
-	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
 // A Request says which world is wanted, and which ones the program has.
@@ -31,7 +31,7 @@ type Request struct {
 // Choose returns the trial with its World, or an error if the target cannot run there on this platform. The default is
 // the trial's world, or else the target's, or else containers if the target needs them, or else local processes.
 //
-// By default, a target file gets netns instead of local processes if only that has one of the trial's faults.
+// By default, a portable target gets netns instead of local processes if only that has one of the trial's faults.
 // Otherwise, if the trial has network faults or no Nemesis yet, netns becomes its Fallback. If there is a reason for a
 // default, it is in Target.WorldReason, and the trial prints it.
 func Choose(ctx context.Context, trial harness.Trial, r Request) (_ harness.Trial, err error) {
@@ -45,7 +45,7 @@ func Choose(ctx context.Context, trial harness.Trial, r Request) (_ harness.Tria
 		return trial, nil
 	}
 	trial.Target.WorldReason = cmp.Or(trial.Target.WorldReason, reason)
-	if trial.Target.File != "" {
+	if traits.Of(&trial.Target).Portable {
 		r.fitFaults(ctx, &trial)
 	}
 	if trial.Target.WorldReason != "" {
@@ -96,16 +96,9 @@ func (r Request) find(name string, target harness.Target) (world cluster.World, 
 
 // describe returns the facts that decide whether the target can run in the world that is asked for.
 func (r Request) describe(target harness.Target, asked string) choice.Target {
-	all, unknown := programs.OfRoles(target, choice.Docker)
-	program := all[0]
-	t := choice.Target{
-		Name: target.String(), Package: programs.UsesPackages(target), Main: nodekind.Of(program) == nodekind.Main,
-		ImageOnly: slices.ContainsFunc(all, func(p cluster.Program) bool { return p.Container.Only }),
-		Simulate:  r.Simulate, Contain: len(target.Services.Names) > 0, Obstacle: target.WorldReason,
-	}
-	// A target file has no functions. It may refuse containers, or a single node.
-	t.Separate = (target.File != "" || unknown == nil && !program.IsFunction()) && !t.Package
-	if asked != "" && asked != choice.Sim { // a target may be a package only in the simulation
+	t := programs.Kinds(target)
+	t.Name, t.Simulate, t.Contain, t.Obstacle = target.String(), r.Simulate, len(target.Services.Names) > 0, target.WorldReason
+	if t.Package && asked != "" && asked != choice.Sim { // a target may be a package only in the simulation
 		t.Package = len(programs.Packages(harness.Trial{Target: target}, choice.Netns)) > 0
 	}
 	if target.World != nil {

@@ -6,8 +6,11 @@
 package topology
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
@@ -97,4 +100,64 @@ func (t Topology) HasQuorum(members, absent []string) bool {
 		gone := xslices.Count(absent, func(node string) bool { return t.Together(node, g.Nodes[0]) })
 		return len(g.Nodes)-gone < g.Needs()
 	})
+}
+
+// A Role is what decides the nodes of a harness.Role.
+type Role struct {
+	Name               string
+	Count              func(nodes int) int // nil for the role that takes the remaining nodes
+	Serves, Dependency bool
+}
+
+// Assign gives the first nodes the first role, and so on. If the roles of the named system do not fit the number of nodes, it
+// returns an error, and assigns as many as it can.
+func Assign(system string, roles []Role, count int) (t Topology, err error) {
+	if len(roles) == 0 {
+		return t, nil
+	}
+	t.Roles = map[string]string{}
+	counts, err := shares(system, roles, count)
+	anyServes, nodes := slices.ContainsFunc(roles, func(r Role) bool { return r.Serves }), cluster.Names(count)
+	for i, role := range roles {
+		for range min(counts[i], len(nodes)) {
+			t.Roles[nodes[0]], nodes = role.Name, nodes[1:]
+		}
+		if role.Dependency {
+			t.Dependencies = append(t.Dependencies, role.Name)
+		} else if role.Serves || !anyServes {
+			t.Serving = append(t.Serving, role.Name)
+		}
+	}
+	return t, err
+}
+
+// shares returns how many nodes each role has.
+func shares(system string, roles []Role, count int) ([]int, error) {
+	shares, rest, left := make([]int, len(roles)), -1, count
+	var parts []string
+	for i, role := range roles {
+		if slices.ContainsFunc(roles[:i], func(r Role) bool { return r.Name == role.Name }) {
+			return shares, fmt.Errorf("trial: two roles of %s are named %q", system, role.Name)
+		}
+		switch {
+		case role.Count != nil:
+			shares[i] = role.Count(count)
+		case rest >= 0:
+			return shares, fmt.Errorf("trial: roles %s and %s of %s both lack a Count; only one role can take the remaining nodes", roles[rest].Name, role.Name, system)
+		default:
+			rest = i
+		}
+		if shares[i] < 0 || shares[i] > cluster.MaxNodes {
+			return shares, fmt.Errorf("trial: invalid node count %d in %s for role %s (want 0 to %d)", shares[i], system, role.Name, cluster.MaxNodes)
+		}
+		left -= shares[i]
+		parts = append(parts, fmt.Sprintf("%d %s", shares[i], role.Name))
+	}
+	if rest >= 0 && left >= 0 {
+		shares[rest], left = left, 0
+	}
+	if left != 0 {
+		return shares, fmt.Errorf("trial: the roles of %s (%s) do not add up to the trial's %d nodes", system, strings.Join(parts, ", "), count)
+	}
+	return shares, nil
 }

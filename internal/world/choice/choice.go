@@ -1,5 +1,5 @@
 // Package choice has the rules for which worlds suit a target on a platform. Package worlds applies them to a
-// trial. Target files and rashomontest apply them to name a target's own world.
+// trial. Package description applies them to name a target's own world.
 package choice
 
 import (
@@ -30,18 +30,6 @@ var Host = Platform{runtime.GOOS, runtime.GOARCH}
 // SimulatesPackages reports whether a cluster.Program.Package can be simulated on p.
 func (p Platform) SimulatesPackages() bool {
 	return p.OS == "linux" && (p.Arch == "amd64" || p.Arch == "arm64")
-}
-
-// MixObstacle returns why the simulation is not the default for Go servers beside executables, or "". It is the default
-// if those are only dependencies. Tested names a role under test that is an executable, if there is one.
-func (p Platform) MixObstacle(tested string) string {
-	switch {
-	case tested != "":
-		return "the executable of role " + tested + " is simulated only on request"
-	case p != Platform{"linux", "amd64"}:
-		return "only linux/amd64 simulates dependencies that are not Go packages"
-	}
-	return ""
 }
 
 // A Target has the facts about a target that decide its world.
