@@ -131,6 +131,10 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 		driven = Promises{result.checkDrivers(comparing, run, driverRuns, options)}
 	}
 	result.markKnown(run, claim, data.report)
+	if gap := result.withdrawForcedLosses(run, claim, findings); gap != "" {
+		result.leave(gap)
+		gaps.Data = append(gaps.Data, gap)
+	}
 	result.Violations = foremost(result.Violations)
 	for i, v := range result.Violations {
 		result.Violations[i].Sentence += trial.NameRule(run, v.At()) + trial.FinalNote(run, v, data.waitAdvice)

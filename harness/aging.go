@@ -74,7 +74,7 @@ func (c presentNodes) Unwrap() cluster.Cluster { return c.Cluster }
 // resume is start for a cluster with old disks, which has been bootstrapped and prepared already. As after a kill
 // of all nodes, one that fails to start is a violation. The absent node stays down until the faults begin.
 func (s *starter) resume(ctx context.Context) error {
-	old, ok := s.members.Cluster.(aging.Cluster)
+	old, ok := cluster.As[aging.Cluster](s.members)
 	if !ok {
 		return aging.ErrUnsupported
 	}
@@ -110,7 +110,7 @@ type ager struct {
 // run writes in steps, and saves the disks at the end. It returns aging.ErrDone unless it fails. Even then it saves
 // the starts, because a trial that begins just before the failure may show why.
 func (a *ager) run(ctx context.Context) (err error) {
-	disks, ok := a.members.Cluster.(aging.Cluster)
+	disks, ok := cluster.As[aging.Cluster](a.members)
 	if !ok {
 		return aging.ErrUnsupported
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/harness/internal/supervise"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
@@ -19,22 +20,24 @@ import (
 // A watch records the nodes that end by themselves, from when the cluster serves
 // until the history ends. One that ends before is why there can be no trial.
 type watch struct {
-	trial    *Trial
-	guard    *guard.Guard
-	members  *membership.Cluster
-	logs     logwatch.Dir // where the nodes' logs are
-	early    chan error   // the first that ended too early
-	restarts startRestarts
-	recent   chan struct{} // has a value if a crash has been recorded since it was last read
+	trial      *Trial
+	guard      *guard.Guard
+	members    *membership.Cluster
+	logs       logwatch.Dir // where the nodes' logs are
+	early      chan error   // the first that ended too early
+	restarts   startRestarts
+	supervisor *supervise.Cluster
+	recent     chan struct{} // has a value if a crash has been recorded since it was last read
 
-	mu      sync.Mutex
-	serves  bool
-	ready   time.Time // since when it serves
-	over    bool
-	crashes int
-	record  func(history.Event)
-	pending []history.Event // from before there was a recorder
-	quoted  map[cluster.Node][]string
+	mu        sync.Mutex
+	serves    bool
+	ready     time.Time // since when it serves
+	over      bool
+	crashes   int
+	announced []cluster.Node // as having been restarted
+	record    func(history.Event)
+	pending   []history.Event // from before there was a recorder
+	quoted    map[cluster.Node][]string
 }
 
 func newWatch(t *Trial, g *guard.Guard, logs logwatch.Dir) *watch {
@@ -44,6 +47,7 @@ func newWatch(t *Trial, g *guard.Guard, logs logwatch.Dir) *watch {
 // exited is a cluster.Spec's Exited.
 func (w *watch) exited(node cluster.Node, status string) {
 	if w.members.MayExit(node) {
+		w.supervisor.Abandon(node)
 		w.trial.tell("%s exited while it was not a cluster member: %s", node, status)
 		return
 	}
@@ -75,6 +79,7 @@ func (w *watch) crashed(node cluster.Node, status string) {
 	case w.over:
 		return
 	case !w.serves:
+		w.supervisor.Abandon(node)
 		select {
 		case w.early <- tooEarly(node, append(earlier, w.describeExit(node, status))):
 		default:
@@ -85,15 +90,20 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		w.lost(node, fmt.Sprintf("ended (%s) after the simulation refused %s; test it in real time, or turn that feature off", status, refused))
 		return
 	}
-	if layout := w.trial.layout; layout.IsDependency(node) {
+	event := history.Event{Type: history.Crash, Nodes: []string{node}, Role: w.trial.layout.Roles[node], Detail: status, Reason: w.trial.secrets.Mask(strings.Join(told, "\n"))}
+	w.supervise(&event)
+	if layout := w.trial.layout; layout.IsDependency(node) && !mayBeAllowed(event) {
 		last := w.trial.secrets.Mask(strings.Join(append([]string{status}, told...), " | "))
 		w.lost(node, fmt.Sprintf("exited by itself (%s); its role %s is a dependency, so that says nothing about the system under test", last, layout.Roles[node]))
 		return
 	}
-	w.crashes++
-	w.quoted[node] = append(w.quoted[node], words[:len(told)]...)
-	w.trial.tell("%s exited unexpectedly: %s", node, strings.Join(append([]string{status}, told...), " | "))
-	event := history.Event{Type: history.Crash, Nodes: []string{node}, Role: w.trial.layout.Roles[node], Detail: status, Reason: w.trial.secrets.Mask(strings.Join(told, "\n"))}
+	if mayBeAllowed(event) {
+		w.announceRestart(node, status)
+	} else {
+		w.crashes++
+		w.quoted[node] = append(w.quoted[node], words[:len(told)]...)
+		w.trial.tell("%s exited unexpectedly: %s", node, strings.Join(append([]string{status}, told...), " | "))
+	}
 	if w.record == nil {
 		w.pending = append(w.pending, event)
 		return
@@ -165,6 +175,7 @@ func (w *watch) recordBy(record func(history.Event)) {
 
 // end returns when no crash is recorded any more.
 func (w *watch) end() {
+	defer w.supervisor.End()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.over = true

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -108,11 +109,16 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 	r := newRun(&trial)
 	examine := func(ctx context.Context) error {
 		found.World = r.World.Name()
-		r.watch.recordBy(func(crash history.Event) { found.Crashes = append(found.Crashes, crash) })
+		var restarting atomic.Bool
+		r.watch.recordBy(func(crash history.Event) {
+			if !restarting.Load() || !mayBeAllowed(crash) {
+				found.Crashes = append(found.Crashes, crash)
+			}
+		})
 		found.Serving, found.Startup = r.layout.serving, r.startup
 		e := examiner{
 			Trial: r.Trial, Examination: &found, cluster: r.members, clients: r.clients, guard: r.guard, leaders: r.leaders,
-			claim: claim, recoveryTimeout: r.recoveryTimeout(), began: time.Now(), ledger: service.NewLedger(r.Target.LeaderOnly),
+			restarting: &restarting, claim: claim, recoveryTimeout: r.recoveryTimeout(), began: time.Now(), ledger: service.NewLedger(r.Target.LeaderOnly),
 		}
 		return whyNot(ctx, e.examine(ctx, workloads))
 	}
@@ -133,6 +139,7 @@ type examiner struct {
 	guard           *guard.Guard
 	leaders         *leaderQuery
 	recoveryTimeout time.Duration
+	restarting      *atomic.Bool  // whether the restarts of nodes have begun
 	claim           history.Claim // for all workloads
 
 	ledger *service.Ledger
@@ -186,6 +193,7 @@ func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 }
 
 func (e *examiner) restart(ctx context.Context) error {
+	e.restarting.Store(true)
 	e.Killed = e.Serving[0]
 	if e.leaders != nil {
 		if e.Timeouts.Leader == 0 {

@@ -3,6 +3,7 @@ package harness
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -36,7 +37,8 @@ func (e *examiner) restartNode(ctx context.Context, node cluster.Node, role Role
 	listened := listening.OnAny(ctx, e.cluster, node, e.Target.Ports)
 	if stopper, ok := cluster.As[cluster.Stopper](e.cluster); ok && role.Dependency {
 		_, err = stopper.Stop(ctx, node, gracefulStop)
-	} else {
+	}
+	if !role.Dependency || errors.Is(err, errors.ErrUnsupported) {
 		err = e.cluster.Kill(ctx, node)
 	}
 	if err = cmp.Or(err, e.cluster.Start(ctx, node)); err != nil {

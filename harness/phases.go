@@ -108,6 +108,9 @@ func (r *run) phases(ctx, clean context.Context) error {
 	r.begin(history.Recovery)
 	healed := r.recorder.Now()
 	r.load.Wait(ctx, r.Recovery, 0)
+	if !r.watch.sawCrash() || len(r.layout.Roles) > 0 {
+		r.recovery.AwaitStable(ctx, healed, r.watch.supervisor)
+	}
 	return r.source.finish(ctx, clean, healed)
 }
 

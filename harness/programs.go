@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/harness/internal/supervise"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
 	"github.com/rashomon-io/rashomon/internal/trial/traits"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
@@ -21,15 +22,16 @@ import (
 
 // programs installs and builds what the nodes run.
 type programs struct {
-	trial    *Trial
-	guard    *guard.Guard
-	aside    func(func(context.Context)) // calls a function in real time
-	members  *membership.Cluster
-	versions *Versions
-	redactor *evidence.Redactor
-	place    atomic.Pointer[cluster.Place] // of the node that was last started
-	traced   atomic.Bool                   // whether a node is an executable or an image in the simulation
-	embedded atomic.Bool                   // whether a node is a Program.Main
+	trial      *Trial
+	guard      *guard.Guard
+	aside      func(func(context.Context)) // calls a function in real time
+	members    *membership.Cluster
+	supervisor *supervise.Cluster
+	versions   *Versions
+	redactor   *evidence.Redactor
+	place      atomic.Pointer[cluster.Place] // of the node that was last started
+	traced     atomic.Bool                   // whether a node is an executable or an image in the simulation
+	embedded   atomic.Bool                   // whether a node is a Program.Main
 
 	mu         sync.Mutex
 	byNode     map[cluster.Node]placedProgram // of the nodes whose programs are Go packages
@@ -57,6 +59,7 @@ func (p *programs) program(place cluster.Place) (program cluster.Program) {
 	if nodekind.Of(program) == nodekind.Main {
 		p.embedded.Store(true)
 	}
+	p.supervisor.Configure(place.Node, program)
 	p.note(place, program)
 	p.noteSoftware(program)
 	p.redactor.AddNode(place, program)

@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
+	"github.com/rashomon-io/rashomon/harness/internal/supervise"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
@@ -192,8 +193,11 @@ func (r *run) build(ctx context.Context, env *runenv.Env) error {
 		Spares: r.spares(), Role: r.Target.MembersRole,
 	})
 	programs.members, r.watch.members, r.programs = r.members, r.members, programs
+	nodes := cluster.Names(r.Nodes + len(r.members.Spares()))
+	supervisor := supervise.New(nodes)
+	programs.supervisor, r.watch.supervisor = supervisor, supervisor
 	all, err := r.World.Build(ctx, cluster.Spec{
-		Nodes: cluster.Names(r.Nodes + len(r.members.Spares())), Roles: r.layout.Roles, Ports: r.Target.Ports, Services: r.services(),
+		Nodes: nodes, Roles: r.layout.Roles, Ports: r.Target.Ports, Services: r.services(),
 		Dependencies: r.layout.Dependencies, Program: programs.program, Faults: r.worldFaults(ctx), Logs: filepath.Join(r.files, history.LogsDir),
 		Exited: r.watch.exited, Lost: r.watch.lost, Stormed: r.watch.stormed, Progress: progress, SyncTime: cmp.Or(r.SyncTime, DefaultSyncTime),
 	})
@@ -206,6 +210,7 @@ func (r *run) build(ctx context.Context, env *runenv.Env) error {
 	r.members.Cluster, r.leaders = all, r.queriedLeaders()
 	r.clients = &clients{trial: r.Trial, cluster: r.members, guard: r.guard}
 	r.sampler = r.Target.Probe.sampler(r.members, r.guard, r.probeTimeout())
+	r.useSupervisor(supervisor)
 	r.tally = assertions.NewTally(r.Target.Sometimes, r.secrets)
 	return nil
 }
@@ -241,7 +246,6 @@ func (r *run) record(ctx context.Context) (err error) {
 	r.inspection.Begin()
 	r.assemble()
 	r.recorder.Annotate(func(e *history.Event) { r.annotate(ctx, e) })
-	r.watch.recordBy(r.recorder.Event)
 	clean, endClean := context.WithCancelCause(ctx)
 	defer endClean(nil)
 	if !r.deadline.IsZero() {
@@ -272,6 +276,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	}
 	r.clients.crashes.watching.Store(true)
 	r.assembleLoad(sessions)
+	r.watch.recordBy(r.recordCrash)
 	if !r.hasClients() {
 		r.load.Describe = r.drivers.Describe
 	}
@@ -348,7 +353,7 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 	defer live.To(r.Progress).Time(r.Target.String(), "checking, %.0f s …")()
 	recorded, err = history.ReadOptions{Pack: r.Pack, LeaveSteps: true}.ReadRun(r.Dir)
 	if err == nil {
-		err = r.finishManifest(recorded)
+		err = cmp.Or(r.markSupervised(recorded), r.finishManifest(recorded))
 	}
 	if err != nil {
 		return nil, result, err

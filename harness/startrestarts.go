@@ -10,12 +10,12 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
@@ -30,9 +30,6 @@ const (
 	// restartQuote is how many characters of a node's output the report of a restart quotes.
 	restartQuote = 160
 )
-
-// restartPause returns the pause before a node's nth restart. It doubles from 0.1 to 3.2 seconds.
-func restartPause(n int) time.Duration { return 100 * time.Millisecond << min(n-1, 5) }
 
 // startRestarts is the state of Target.StartRestarts. Nothing is restarted in its zero value.
 type startRestarts struct {
@@ -90,7 +87,7 @@ func (w *watch) restartEarly(node cluster.Node, status string) bool {
 	w.excuse(node)
 	w.trial.tell("%s exited during startup (%s); restart %d of at most %d", node, oneline.Escape(exit, restartQuote), n, limit)
 	go func() { // Start waits until the call that reports the exit has returned.
-		if rest(ctx, restartPause(n)) {
+		if rest(ctx, runpolicy.Backoff(n)) {
 			if err := w.members.Start(ctx, node); err != nil && ctx.Err() == nil {
 				w.crashed(node, fmt.Sprintf("%s, and could not be restarted: %v", status, err))
 			}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 )
 
 // An action injects or heals a fault, and may return a note.
@@ -53,7 +54,7 @@ func (p *player) act(ctx context.Context, f fault, do action, then func(took tim
 		if f.family.On == history.OnMembers {
 			bound = forever // each change has the membership timeout
 		} else if f.family == &stop {
-			bound += stopTimeout
+			bound += runpolicy.MaxGracePeriod
 		} else if f.family.does().Recreates { // which runs an init command, or waits for a container engine
 			bound += cluster.InitTimeout
 		}

@@ -10,13 +10,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// stopTimeout is how long a node may take to exit after SIGTERM. It is the default of docker stop.
+// stopTimeout is how long a node may take to exit unless its program has a grace period. It is the default of docker stop.
 const stopTimeout = 10 * time.Second
 
 // stop shuts nodes down gracefully, and restarts them on the same data.
 var stop = Family{
 	Family: history.FamilyStop,
-	Doc:    "stop nodes with SIGTERM, kill those that still run after 10 s, and restart them later",
+	Doc:    "stop nodes with their stop signal, kill those that outlast their grace period (by default SIGTERM and 10 s), and restart them later",
 	action: "stop and later restart",
 	Needs:  []cluster.Fault{cluster.StopFault},
 	Shapes: append(Roles(), rolling),

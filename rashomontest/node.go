@@ -25,6 +25,8 @@ type Node struct {
 	Data string
 	// Peers are all nodes in order, including this one at Peers[ID-1].
 	Peers []Peer
+	// Settings has the trial's value of each of the system's Settings.
+	Settings map[string]string
 }
 
 // A Peer is a node as another one reaches it. Nodes must connect to each other only at these addresses, or
@@ -53,7 +55,7 @@ func (n Node) PeersOf(role string) []Peer {
 }
 
 func nodeAt(place cluster.Place) Node {
-	n := Node{Name: place.Node, Role: place.Roles[place.Node], Listen: place.Listen, Data: place.Data, ListenPorts: map[string]string{}}
+	n := Node{Name: place.Node, Role: place.Roles[place.Node], Listen: place.Listen, Data: place.Data, Settings: place.Settings, ListenPorts: map[string]string{}}
 	for name, port := range place.Ports {
 		n.ListenPorts[name] = port.Listen
 	}

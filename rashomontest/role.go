@@ -1,10 +1,12 @@
 package rashomontest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -37,6 +39,10 @@ type Role struct {
 	Files      func(Node) map[string][]byte
 	Init       func(Node) Init
 	Port       int
+
+	// These replace those of the System, or of a Compose file.
+	Restart, StopSignal string
+	StopGracePeriod     time.Duration
 
 	// Ready, if not nil, returns nil once the node at an address can be used by the next role. By default, a dependency
 	// is ready when it listens, and any other role at once.
@@ -73,6 +79,7 @@ func (s System) describeRole(r Role) description.Role {
 	role := description.Role{
 		Role: harness.Role{Name: r.Name, Serves: r.Serves, Dependency: r.Dependency, Port: r.Port}, Nodes: r.Nodes,
 		Package: r.Package != "", Main: r.Main != nil, Image: r.Image != "", Service: s.Compose != nil, Example: cluster.Program{Package: r.Package},
+		Restart: cmp.Or(r.Restart, s.Restart), StopSignal: cmp.Or(r.StopSignal, s.StopSignal), StopGracePeriod: cmp.Or(r.StopGracePeriod, s.StopGracePeriod),
 	}
 	if r.Health != nil {
 		role.Health = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"regexp"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -18,12 +17,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // A System is a replicated server and its client. It needs Dial or Drivers, and one of Package, Command, Image,
@@ -62,6 +58,16 @@ type System struct {
 	// Init returns what is done once, before a node's first start: files that the server then owns, and a command such
 	// as "mystore format". Main can have only the files, and Containers neither.
 	Init func(Node) Init
+	// Restart is "on-failure", "on-failure:N" or "always" if the nodes run under a supervisor. They may then exit while a
+	// service that they depend on is faulted, unreachable or recovering, and come back with a backoff.
+	Restart string
+	// StopSignal, such as "SIGINT", stops a node gracefully. It is killed after StopGracePeriod. The defaults are the image's
+	// signal or SIGTERM, and 10 s.
+	StopSignal      string
+	StopGracePeriod time.Duration
+	// Settings are tuning parameters and their values, with the default first. A hunt varies them by seed, and nodes find
+	// them in Node.Settings. Nodes that Compose or Containers describe do not get them.
+	Settings map[string][]string
 	// SimulatedMemory and SimulatedDisk limit each node in the simulation, in bytes. The defaults are 2 GiB and 1 GiB.
 	// The first does not apply to Main.
 	SimulatedMemory, SimulatedDisk int64
@@ -106,6 +112,10 @@ type System struct {
 	// Guarantees are promised in place of linearizability, such as "monotonic reads" or "serializable".
 	// Allow names anomalies that do not fail the test, such as "stale read".
 	Guarantees, Allow []string
+	// Forbid names anomalies that fail the test although the guarantees allow them, such as "duplicate elements".
+	Forbid []string
+	// Available says with which nodes the system must keep serving: "majority", "partial-partitions" or "every-node".
+	Available string
 	// Claims replace Guarantees and Allow for some workloads, by name.
 	Claims map[string]Claim
 	// Known has findings that do not fail the test, each with the reason. A key is the "finding" row of a failure, such
@@ -117,6 +127,10 @@ type System struct {
 	TombstoneLifetime time.Duration
 	// IgnoreLogs are regular expressions for log lines that do not fail the test, such as a harmless recovered panic.
 	IgnoreLogs []string
+	// LogPatterns are regular expressions for lines that fail the test, besides those of panics and data races.
+	LogPatterns []string
+	// Probe reads the state of each replica, so that they can be checked against each other.
+	Probe Probe
 
 	// Nodes, Workload and Faults fix what a hunt would otherwise vary. They are written as in the command's flags
 	// --nodes, --workload and --nemesis, such as 3, "set" and "partition,powerloss".
@@ -143,7 +157,7 @@ type Init = cluster.Init
 // Timeouts limit the waits for a system to start, fail over and recover. A zero field means the default.
 type Timeouts = harness.Timeouts
 
-// Target converts the system for packages harness and hunt, which have further settings, such as probes and
+// Target converts the system for packages harness and hunt, which have further settings, such as upgrades and
 // membership changes. A target has no Model or Engine, so a system with those needs [System.Trial].
 func (s System) Target() (harness.Target, error) {
 	if s.Model != nil || s.Engine != "" {
@@ -182,14 +196,7 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 	if s.Leader != nil || slices.ContainsFunc(s.Roles, func(r Role) bool { return r.Leader != nil }) {
 		target.Leaderships = s.leaderships
 	}
-	for _, source := range s.IgnoreLogs {
-		pattern, err := regexp.Compile(source)
-		if err != nil {
-			return harness.Target{}, fmt.Errorf("rashomontest: invalid System.IgnoreLogs: %w", err)
-		}
-		target.IgnoreLogs = append(target.IgnoreLogs, pattern)
-	}
-	err := cmp.Or(s.validateRoles(roles), s.validate(), s.useDrivers(&target))
+	err := cmp.Or(s.validateRoles(roles), roles.Validate(), s.useChecks(&target), s.validate(), s.useDrivers(&target))
 	if err == nil && s.Compose != nil {
 		err = s.useCompose(&target)
 	}
@@ -242,15 +249,6 @@ func (s System) validate() error {
 		return fmt.Errorf("invalid System.Nodes %d (want 1 to %d)", s.Nodes, harness.MaxNodes)
 	}
 	return nil
-}
-
-func (s System) claim() (history.Claim, error) {
-	allow, err := catalog.ResolveAnomalies(s.Allow, workloads.Register{}) // the built-in workloads share their anomalies
-	if err != nil {
-		return history.Claim{}, err
-	}
-	claim := history.Claim{Guarantees: s.Guarantees, Allow: allow, Known: s.Known, Workloads: s.Claims}
-	return claim, claims.Validate(claim)
 }
 
 func (s System) open(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {

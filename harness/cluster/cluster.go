@@ -21,6 +21,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 )
 
 // A Node is named n1, n2, …; its name is its identity and outlives restarts.
@@ -317,6 +319,13 @@ type Program struct {
 	// 2 GiB of memory and 1 GiB of disk. A Package that uses more memory is killed, and another program
 	// ends the trial. A node that writes more data finds its disk full. Other worlds use the real machine.
 	SimulatedMemory, SimulatedDisk int64
+	// Restart is "on-failure", "on-failure:N" or "always" if the node runs under a supervisor. A trial then starts it again
+	// after an exit, which is a crash unless a service that the node depends on was faulted, unreachable or recovering.
+	Restart string
+	// StopSignal, such as "SIGINT", stops the node gracefully, and a trial kills it after StopGracePeriod. The defaults are
+	// the image's STOPSIGNAL or SIGTERM, and 10 s. The period's limit is 10 minutes. A Run function gets no signal.
+	StopSignal      string
+	StopGracePeriod time.Duration
 
 	// Deprecated: Use Container.Image.
 	Image string
@@ -428,7 +437,7 @@ func (s Spec) ProgramAt(place Place) (program Program, err error) {
 		return Program{}, fmt.Errorf("the target uses host names, which nodes do not have in the %s world; use the netns, docker or sim world", place.World)
 	}
 	program = s.Program(s.Services.Apply(place)).withContainer()
-	if err := cmp.Or(program.checkPackage(place.World), program.checkInit()); err != nil {
+	if err := cmp.Or(program.checkPackage(place.World), program.checkInit(), runpolicy.Validate(program.Restart, program.StopSignal, program.StopGracePeriod)); err != nil {
 		return Program{}, err
 	}
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(program.Files)), slices.Collect(maps.Keys(program.Init.Files))) {

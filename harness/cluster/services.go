@@ -22,8 +22,8 @@ type Services struct {
 	// After says what must have become of others before a node, or a companion, starts for the
 	// first time; all by name.
 	After map[string]map[string]Stage
-	// Restarts is how many times a service is restarted after it fails, by name. A node is restarted
-	// only until AwaitCompanions is called, and a companion only until it has been healthy.
+	// Restarts is how many times a service is restarted after it fails, by name. A companion is restarted
+	// only until it has been healthy, and a node until AwaitCompanions is called. Program.Restart applies after that.
 	Restarts map[string]int
 	// Builds has the images that the world builds, by their name in Container.Image.
 	Builds map[string]Build

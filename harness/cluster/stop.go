@@ -8,8 +8,7 @@ import (
 // A Stopper is a [Cluster] that can shut a node down gracefully. The clusters of a world that supports
 // [StopFault] implement it. Use [As] to find it.
 type Stopper interface {
-	// Stop sends SIGTERM to the node, and kills it if it has not exited after the timeout. In the docker
-	// world, an image's STOPSIGNAL takes the place of SIGTERM. Stop returns
+	// Stop sends the node its Program.StopSignal, and kills it if it has not exited after the timeout. It returns
 	// when the node is down, with its exit status, such as "exit status 0". The status is empty if the
 	// node was killed or was not running.
 	//

@@ -225,7 +225,8 @@ const (
 	// Crash: the one of Nodes ended by itself at Time, which no fault does but
 	// one that hits single processes. Detail is how, such as "exit status 2";
 	// Reason the last lines of its log or, if there is a panic among them, the lines
-	// from there on.
+	// from there on. Mode is "restarted" if the node's restart policy covered the exit, and "unsupervised" if a
+	// policy could have. Both have Needs.
 	Crash EventType = "crash"
 	// Logged: a log of the one of Nodes has a line that matches one of the
 	// target's patterns. Detail is the file, within the run directory's logs/, where
@@ -295,6 +296,8 @@ type Event struct {
 	Nodes []string `json:"nodes,omitempty"`
 	// Role is the role of the victims, if they all have the same one. For a lost reply, it is that of the caller.
 	Role string `json:"role,omitempty"`
+	// Needs are the nodes that the node of a Crash depends on.
+	Needs []string `json:"needs,omitempty"`
 	// Port is set if a fault of links affects only the connections to that port. The main one is "main".
 	Port string `json:"port,omitempty"`
 	// Leader is who led when a fault was injected that aims at the leader, or spares it; or

@@ -87,9 +87,11 @@ func safeName(name string) string {
 	return text
 }
 
-// WriteManifest writes trial.json, in the present Version.
+// WriteManifest writes trial.json, in the present Version. A run with supervised exits keeps its version 3.
 func WriteManifest(dir string, m Manifest) error {
-	m.Version = Version
+	if m.Version != fileversion.SupervisedTrial {
+		m.Version = Version
+	}
 	return WriteJSON(filepath.Join(dir, TrialFile), m)
 }
 
@@ -132,8 +134,8 @@ func ReadManifest(dir string) (m Manifest, err error) {
 		return m, err
 	}
 	err = readFile(dir, TrialFile, func(r *os.File) error { return describeJSONError(json.NewDecoder(r).Decode(&m)) })
-	if err == nil && (m.Version < 1 || m.Version > Version) {
-		err = fmt.Errorf("%s has format version %d; this build reads versions 1 to %d", dir, m.Version, Version)
+	if err == nil && (m.Version < 1 || m.Version > fileversion.SupervisedTrial) {
+		err = fmt.Errorf("%s has format version %d; this build reads versions 1 to %d", dir, m.Version, fileversion.SupervisedTrial)
 	}
 	return m, err
 }

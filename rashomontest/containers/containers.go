@@ -21,7 +21,7 @@
 //     runs PreStarts, PostStarts, the wait strategy and PostReadies again, while the trial goes on.
 //
 // Reuse, HostAccessPorts, a restart policy, a terminal, several networks, and the network or PID
-// namespace of the host or another container are refused.
+// namespace of the host or another container are refused. System.Restart replaces such a policy.
 //
 // # Calls
 //

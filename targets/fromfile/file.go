@@ -68,6 +68,9 @@ type file struct {
 	HostNames       bool              `json:"host-names,omitempty" jsonschema:"whether nodes know each other by host name instead of IP address, and listen on 0.0.0.0; the newip fault needs it, and the default world of a program is then netns"`
 	Ports           []string          `json:"ports,omitempty" jsonschema:"names of the extra ports that each node needs; with compose, NAME:NUMBER or the name of a port in the Compose file"`
 	Image           text              `json:"image,omitempty" jsonschema:"container image; the nodes run in containers if there is no program, or if this machine lacks its executable"`
+	Restart         word              `json:"restart,omitempty" jsonschema:"restart policy of the nodes: no, on-failure, on-failure:N or always; it allows exits while a service that they depend on is away"`
+	StopSignal      word              `json:"stop-signal,omitempty" jsonschema:"signal that stops the nodes gracefully, such as SIGINT (default: the image's, or SIGTERM)"`
+	StopGracePeriod duration          `json:"stop-grace-period,omitempty" jsonschema:"how long the nodes may take to stop before they are killed, at most 10m (default: 10s)"`
 	StartRestarts   *int              `json:"start-restarts,omitempty" jsonschema:"how many times each node may exit and be restarted before the cluster is first ready; 0 means never (default: up to 5)"`
 	Prepare         actions           `json:"prepare,omitempty" jsonschema:"step or steps that form the cluster; they run once, after the nodes listen and before the readiness check"`
 	Ready           inquiry           `json:"ready,omitempty" jsonschema:"readiness check that each node must pass before a trial starts: read, write, or a step"`
@@ -251,7 +254,7 @@ func (f *file) validate() error {
 	if _, err := f.withSettings(cluster.Place{}); err != nil {
 		return err
 	}
-	if err := cmp.Or(f.Trial.validate(), f.validateRequestFields(), f.validateSteps(), f.validateDrivers(), f.validateWorld()); err != nil {
+	if err := cmp.Or(f.roles.Validate(), f.Trial.validate(), f.validateRequestFields(), f.validateSteps(), f.validateDrivers(), f.validateWorld()); err != nil {
 		return err
 	}
 	if _, err := f.clientCommand(f.chosen, f.example().Settings); err != nil {

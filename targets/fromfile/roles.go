@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -26,6 +27,10 @@ type role struct {
 	Ready      *step  `json:"ready,omitempty" jsonschema:"step that each of these nodes must pass before the nodes of the next role start (default for a dependency: it listens)"`
 	Health     *step  `json:"health,omitempty" jsonschema:"repeatable step that one of these nodes passes while it is up (default: it listens or, if it never had a port, runs)"`
 	Leader     *step  `json:"leader,omitempty" jsonschema:"step that asks one of these nodes whether it leads its role"`
+
+	Restart         word     `json:"restart,omitempty" jsonschema:"restart policy of these nodes: no, on-failure, on-failure:N or always; it allows exits while a service that they depend on is away"`
+	StopSignal      word     `json:"stop-signal,omitempty" jsonschema:"signal that stops these nodes gracefully, such as SIGINT (default: the image's, or SIGTERM)"`
+	StopGracePeriod duration `json:"stop-grace-period,omitempty" jsonschema:"how long these nodes may take to stop before they are killed, at most 10m (default: 10s)"`
 
 	Program     []text          `json:"program,omitempty" jsonschema:"the role's own command"`
 	Go          text            `json:"go,omitempty" jsonschema:"the role's own Go main package"`
@@ -80,6 +85,7 @@ func (f *file) inherit(r role) role {
 	description.Inherit(&r.Files, f.Files, own)
 	description.Inherit(&r.Init, f.Init, own)
 	description.Inherit(&r.Data, f.Data, own)
+	r.Restart, r.StopSignal, r.StopGracePeriod = cmp.Or(r.Restart, f.Restart), cmp.Or(r.StopSignal, f.StopSignal), cmp.Or(r.StopGracePeriod, f.StopGracePeriod)
 	maps.Copy(environment, f.Environment)
 	maps.Copy(environment, r.Environment)
 	r.Environment, r.Port = environment, cmp.Or(r.Port, f.Port)
@@ -113,6 +119,7 @@ func (s *system) describe(r role) description.Role {
 	d := description.Role{
 		Role: harness.Role{Name: r.Name, Serves: r.Serves, Dependency: r.Dependency}, Nodes: r.Count,
 		Package: !r.Go.isEmpty(), Image: !r.runsOnHost() && s.Compose == "", Service: s.Compose != "", Addresses: s.needsAddresses(r),
+		Restart: string(r.Restart), StopSignal: string(r.StopSignal), StopGracePeriod: time.Duration(r.StopGracePeriod),
 	}
 	d.Example, _ = s.exampleProgram(r) // validate reports the error.
 	if r.Port != s.Port {

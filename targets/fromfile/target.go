@@ -53,6 +53,11 @@ func Target(word string) (harness.Target, error) {
 		Name: f.Name, Options: f.canonical, File: f.path, Claim: f.Claims, Lacks: f.Lacks, Ports: f.Ports, LogFiles: f.Logs.Files, Elected: f.Logs.Elected.Regexp,
 		Program: s.runs(chosen), Settings: f.settings(), Defaults: f.Trial.defaults(filepath.Dir(f.path)),
 	}
+	if to := chosen[upgrade]; to != "" {
+		other := maps.Clone(chosen)
+		other[version] = to
+		target.Upgrade = &harness.Upgrade{From: chosen[version], To: to, Program: s.runs(other), Final: f.Downgrade != nil && !*f.Downgrade}
+	}
 	target.World, target.WorldReason = f.world()
 	for i, r := range f.inherited {
 		f.inherited[i].lacksProgram = f.onlyInImage(r) != ""
@@ -80,11 +85,6 @@ func Target(word string) (harness.Target, error) {
 	}
 	compiled := func(p pattern) *regexp.Regexp { return p.Regexp }
 	target.LogPatterns, target.IgnoreLogs = xslices.Map(f.Logs.Patterns, compiled), xslices.Map(f.Logs.Ignore, compiled)
-	if to := chosen[upgrade]; to != "" {
-		other := maps.Clone(chosen)
-		other[version] = to
-		target.Upgrade = &harness.Upgrade{From: chosen[version], To: to, Program: s.runs(other), Final: f.Downgrade != nil && !*f.Downgrade}
-	}
 	if f.project != nil {
 		target.Services, target.Notes = f.project.Services, f.project.Notes
 	}

@@ -16,18 +16,16 @@ import (
 
 // crashes are the nodes that ended by themselves, one violation for each node and signature; those that did not
 // come back after a power loss are told apart.
-func crashes(run *history.Run) []anomaly.Violation {
+func crashes(run *history.Run, ended exits) []anomaly.Violation {
 	var others, unstarted []history.Event
-	for _, e := range run.Events {
-		switch {
-		case e.Type != history.Crash || len(e.Nodes) == 0 || excused(run, e):
-		case neverBack(run, e):
+	for _, e := range ended.crashes {
+		if neverBack(run, e) {
 			unstarted = append(unstarted, e)
-		default:
+		} else {
 			others = append(others, e)
 		}
 	}
-	return append(crashesOf(run, anomaly.NodeCrashed, others), crashesOf(run, anomaly.NoRestart, unstarted)...)
+	return slices.Concat(ended.violations(run, anomaly.NodeCrashed, others), ended.violations(run, anomaly.NoRestart, unstarted), ended.loops(run))
 }
 
 // neverBack: the node has lost power before, and has answered nothing since.
@@ -45,7 +43,7 @@ func neverBack(run *history.Run, crash history.Event) bool {
 	return answer.To > crash.Time
 }
 
-func crashesOf(run *history.Run, name anomaly.Name, crashes []history.Event) []anomaly.Violation {
+func (x exits) violations(run *history.Run, name anomaly.Name, crashes []history.Event) []anomaly.Violation {
 	var all []anomaly.Violation
 	for _, own := range alike(run, crashes) {
 		node := own[0].Nodes[0]
@@ -63,7 +61,7 @@ func crashesOf(run *history.Run, name anomaly.Name, crashes []history.Event) []a
 		if e.Reason != "" {
 			text += "; its log ends with: " + sentence.OneLine(e.Reason)
 		}
-		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + ".", Circumstances: faults, Node: node, Identity: crashID(run, e).String()})
+		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + "." + x.advice(run, e), Circumstances: faults, Node: node, Identity: crashID(run, e).String()})
 	}
 	return all
 }

@@ -1,7 +1,6 @@
 package trial
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -25,7 +24,7 @@ const (
 // have cured it, or else a key that still failed when the harness stopped waiting.
 func (r *recovery) checkOutages() {
 	run, wait := r.run, r.wait
-	limit, end := cmp.Or(run.Manifest.Timeouts.Recovery, run.Manifest.Derived.RecoveryTimeout, defaultRecoveryTimeout), service.LoadEnd(run)
+	limit, end := recoveryTimeout(run), service.LoadEnd(run)
 	if !r.waited() && end <= limit || !unansweredSince(run, 0) {
 		return
 	}

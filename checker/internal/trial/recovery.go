@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
@@ -264,7 +265,7 @@ func driversWait(run *history.Run) history.Event {
 func crashed(run *history.Run) map[string]bool {
 	nodes := map[string]bool{}
 	for _, e := range run.Events {
-		if e.Type != history.Crash || len(e.Nodes) == 0 {
+		if e.Type != history.Crash || len(e.Nodes) == 0 || e.Mode == marks.Restarted && len(e.Needs) > 0 {
 			continue
 		}
 		if damagedBy(run, e.Nodes[0], e.Time) || !excused(run, e) {

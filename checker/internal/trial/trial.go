@@ -42,16 +42,18 @@ func Check(whole *history.Run) (f Findings) {
 	for _, r := range loads {
 		r.checkOutages()
 	}
+	ended := exitsOf(whole)
 	for _, e := range eventsOf(run, history.Unserved) {
-		if e.Mode == service.HealthMode {
+		if e.Mode == service.HealthMode && !slices.ContainsFunc(ended.looping, func(exit history.Event) bool { return slices.Equal(exit.Nodes, e.Nodes) }) {
 			loads = append(loads, &recovery{run: run, wait: e, since: e.Time - e.Took})
 			loads[len(loads)-1].checkHealth()
 		}
 	}
 	outages, _ := EveryNodeAnswers(whole)
 	unrecovered := xslices.FlatMap(loads, func(r *recovery) []anomaly.Violation { return r.violations })
-	f.Violations = slices.Concat(crashes(run), forbiddenLines(run), messageStorms(run), noProgress(paced), outages, unrecovered, readBack(run))
+	f.Violations = slices.Concat(crashes(run, ended), forbiddenLines(run), messageStorms(run), noProgress(paced), outages, unrecovered, readBack(run))
 	f.Gaps, f.Uncovered = gapsOf(run, loads)
+	f.Gaps.Service = append(f.Gaps.Service, ended.gaps()...)
 	f.Unrecovered = wait.Detail != "" || loads[0].total
 	return f
 }
@@ -101,7 +103,7 @@ func gapsOf(run *history.Run, loads []*recovery) (gaps Gaps, uncoveredUpdates in
 
 // Warnings say what makes a trial worth less than it seems, but change no verdict.
 func Warnings(run *history.Run, s statistics.Statistics) []string {
-	return slices.Concat(shortFaults(run, s), unservedFaults(run), fewAnswers(run, s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run))
+	return slices.Concat(forcedStopWarning(run), shortFaults(run, s), unservedFaults(run), fewAnswers(run, s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run))
 }
 
 // eventsOf returns the run's events of one type.

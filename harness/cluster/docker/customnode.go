@@ -128,6 +128,7 @@ func (n *customNode) beginStartup(ctx context.Context) (*startup, error) {
 // checkCustomProgram refuses the fields of a Program that the user's request replaces.
 func checkCustomProgram(program cluster.Program) error {
 	program.Files, program.DataDirs, program.SimulatedMemory, program.SimulatedDisk = nil, nil, 0, 0
+	program.Restart, program.StopSignal, program.StopGracePeriod = "", "", 0
 	program.Container.Image, program.Container.Equivalent, program.Container.Only = "", "", false
 	if !reflect.ValueOf(program).IsZero() {
 		return errors.New("testcontainers describes the node, so its Program may set only Files, DataDirs and Container.Image")

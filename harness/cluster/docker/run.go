@@ -1,10 +1,9 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 
@@ -53,14 +53,6 @@ func (e *engine) run(ctx context.Context, id string, output logs.Output, n *node
 // Signal has the agent do it, which takes milliseconds, where the engine takes some hundred
 // to kill. That looks for what the agent has not reached.
 func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
-	if stop := r.node.stopSignal; signal == syscall.SIGTERM && !slices.Contains([]string{"", "15", "TERM", "SIGTERM"}, strings.ToUpper(stop)) {
-		// A STOPSIGNAL is meant for the main process, and may mean something else to its children.
-		_, err := r.engine.api.ContainerKill(ctx, r.id, client.ContainerKillOptions{Signal: stop})
-		if errdefs.IsConflict(err) { // it has just ended
-			return nil
-		}
-		return err
-	}
 	if signal == syscall.SIGKILL {
 		r.node.refuseClients()
 	}
@@ -78,6 +70,19 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 	case <-ctx.Done():
 		return fmt.Errorf("the container was killed but has not exited yet: %w", ctx.Err())
 	}
+}
+
+func (r *run) Terminate(ctx context.Context, signal string) error {
+	signal = cmp.Or(signal, r.node.stopSignal)
+	if runpolicy.Signal(signal) == syscall.SIGTERM {
+		return r.node.agent.Signal(ctx, "", syscall.SIGTERM)
+	}
+	// Any other signal is meant for the main process, and may mean something else to its children.
+	_, err := r.engine.api.ContainerKill(ctx, r.id, client.ContainerKillOptions{Signal: signal})
+	if errdefs.IsConflict(err) { // it has just ended
+		return nil
+	}
+	return err
 }
 
 // Await returns when the engine has seen the end, or was asked in vain.

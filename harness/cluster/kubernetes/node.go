@@ -198,6 +198,11 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 	return r.node.agent.Signal(ctx, "", signal)
 }
 
+func (r *run) Terminate(ctx context.Context, signal string) error {
+	_, err := r.node.agent.Do(ctx, agent.Request{Signal: &agent.SignalRequest{Signal: syscall.SIGTERM, Instead: signal}})
+	return err
+}
+
 // Await returns when the cluster has told the end, or the connection to it has ended.
 func (r *run) Await() {
 	<-r.stream.ended

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
@@ -154,6 +155,11 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 	case <-ctx.Done():
 		return fmt.Errorf("it was sent SIGKILL but has not exited yet: %w", ctx.Err())
 	}
+}
+
+func (r *run) Terminate(ctx context.Context, signal string) error {
+	_, err := r.node.agent.Do(ctx, agent.Request{Signal: &agent.SignalRequest{Signal: syscall.SIGTERM, Instead: signal}})
+	return err
 }
 
 func (r *run) Await() {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 
@@ -72,13 +73,15 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 	if signal == syscall.SIGQUIT {
 		return proc.Quit(proc.Group(r.pid))
 	}
-	if signal == syscall.SIGTERM {
-		r.stopping.Store(true)
-	}
 	if err := r.send(signal); err != nil || signal != syscall.SIGSTOP {
 		return err
 	}
 	return r.awaitStop(ctx)
+}
+
+func (r *run) Terminate(_ context.Context, signal string) error {
+	r.stopping.Store(true)
+	return r.send(runpolicy.Signal(signal))
 }
 
 func (r *run) kill(ctx context.Context) error {

@@ -8,11 +8,7 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
-	"syscall"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
@@ -20,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 	"github.com/rashomon-io/rashomon/internal/world/inputs"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
@@ -132,7 +129,7 @@ func (c *container) prepareStart(config *tracer.Config, program cluster.Program)
 	if len(config.Args) == 0 {
 		return fmt.Errorf("image %s has no default command; set the program that nodes run", program.Container.Image)
 	}
-	config.StopSignal = parseSignal(cmp.Or(c.image.StopSignal, "TERM"))
+	config.StopSignal = runpolicy.Signal(cmp.Or(program.StopSignal, c.image.StopSignal))
 	if config.StopSignal == 0 {
 		return fmt.Errorf("image %s has the unknown STOPSIGNAL %q", program.Container.Image, c.image.StopSignal)
 	}
@@ -173,14 +170,6 @@ func (c *container) enter(config *tracer.Config) error {
 	config.Groups = c.groups
 	config.Kernel.Files.SetOwner(c.uid, c.gid)
 	return enterDir(config.Kernel.Files, c.workDir)
-}
-
-// parseSignal returns the signal with a name or a number, or 0.
-func parseSignal(text string) syscall.Signal {
-	if number, err := strconv.ParseUint(text, 10, 6); err == nil {
-		return syscall.Signal(number)
-	}
-	return unix.SignalNum("SIG" + strings.TrimPrefix(strings.ToUpper(text), "SIG"))
 }
 
 // containers is a simulation whose nodes run images.

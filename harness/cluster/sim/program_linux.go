@@ -8,13 +8,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
@@ -99,7 +99,7 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 	}
 	l.disconnect, l.signal, l.recordCoverage, l.name = started.Kill, started.Signal, started.RecordCoverage, config.Args[0]
 	m.pastWork = m.work()
-	m.process, l.terminate, l.stacks = started, func() { started.Signal(syscall.SIGTERM) }, started.Stacks
+	m.process, l.terminate, l.stacks = started, func() { started.Signal(runpolicy.Signal(program.StopSignal)) }, started.Stacks
 	l.takeCensus = started.Census
 	return nil
 }

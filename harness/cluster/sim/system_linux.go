@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
@@ -288,7 +289,7 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) (e
 		config.StallOdds, config.HolderGap = 0, 0
 	}
 	process := kernel.NewProcess(config)
-	m.process, l.disconnect, l.terminate = process, process.Kill, process.Terminate
+	m.process, l.disconnect, l.terminate = process, process.Kill, func() { process.Terminate(runpolicy.Signal(program.StopSignal)) }
 	belong(n.number)
 	go func() {
 		pprof.SetGoroutineLabels(ctx)

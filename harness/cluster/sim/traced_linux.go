@@ -9,13 +9,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/world/inputs"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
@@ -95,7 +95,7 @@ func (sys *system) configureTraced(program cluster.Program, start string, proces
 	process.Memory = memoryOf(program)
 	return tracer.Config{
 		Kernel: process, Seed: seed, Delay: time.Duration(splitMix(seed) % uint64(maxStartDelay)), Untested: sys.noteUntested,
-		StopSignal: syscall.SIGTERM, MemoryIsSet: program.SimulatedMemory != 0 || program.Container.Settings.Memory != 0,
+		StopSignal: runpolicy.Signal(program.StopSignal), MemoryIsSet: program.SimulatedMemory != 0 || program.Container.Settings.Memory != 0,
 	}
 }
 

@@ -219,7 +219,8 @@ func (w *Waiter) record(ctx context.Context, s shortfall, since time.Duration, m
 	mayStillStart := s.outOfTime || w.Limits.Requested.Recovery > 0
 	for _, node := range slices.Sorted(maps.Keys(s.down)) {
 		w.reported = append(w.reported, node)
-		if w.Nodes.owesHealth(node) && !slices.Contains(s.nodes, node) && (!mayStillStart || !errors.Is(s.down[node], errClosed)) {
+		owes := w.Nodes.owesHealth(node) || errors.Is(s.down[node], errLoops)
+		if owes && !slices.Contains(s.nodes, node) && (!mayStillStart || !errors.Is(s.down[node], errClosed)) {
 			add(history.Event{Mode: service.HealthMode, Nodes: []cluster.Node{node}, Detail: w.Load.Secrets.Mask(s.down[node].Error())})
 		}
 	}

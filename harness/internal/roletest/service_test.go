@@ -37,11 +37,18 @@ type service string
 
 // The options of a service.
 const (
-	retry    = "retry"    // servers send a request again if its connection breaks
-	volatile = "volatile" // the store keeps the counter only in memory
-	crashes  = "crashes"  // the store exits after some requests
-	standby  = "standby"  // only the server that has a lease from the store answers
-	eternal  = "eternal"  // that lease never expires
+	retry      = "retry"      // servers send a request again if its connection breaks
+	volatile   = "volatile"   // the store keeps the counter only in memory
+	crashes    = "crashes"    // the store exits after some requests
+	standby    = "standby"    // only the server that has a lease from the store answers
+	eternal    = "eternal"    // that lease never expires
+	exits      = "exits"      // servers exit when a call to the store fails
+	panics     = "panics"     // they panic instead
+	tires      = "tires"      // they exit after some requests
+	poisoned   = "poisoned"   // once one has exited, it does so at each start
+	supervised = "supervised" // servers have a restart policy
+	lingers    = "lingers"    // the store saves the counter only when it stops, which takes 15 s
+	patient    = "patient"    // it may take a minute for that
 )
 
 const (
@@ -57,9 +64,9 @@ func (s service) target() harness.Target {
 		Roles: []harness.Role{{Name: "db", Count: func(int) int { return 1 }, Dependency: true}, {Name: "api"}},
 		Program: func(place cluster.Place) cluster.Program {
 			if place.Roles[place.Node] == "db" {
-				return cluster.Program{Run: s.runStore}
+				return s.storeProgram()
 			}
-			return cluster.Program{Run: s.runServer}
+			return s.serverProgram()
 		},
 		Ready: func(ctx context.Context, c cluster.Cluster) error {
 			return concurrently.Each(c.Nodes()[1:], func(node cluster.Node) error {
@@ -152,16 +159,22 @@ func (s service) runStore(ctx context.Context, e cluster.Env) error {
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
 			return "error"
 		}
-		fmt.Fprintln(file, sum)
+		if !s.has(lingers) {
+			fmt.Fprintln(file, sum)
+		}
 		return fmt.Sprint(sum)
 	})
+	if s.has(lingers) {
+		time.Sleep(15 * time.Second)
+		fmt.Fprintln(file, sum)
+	}
 	if errors.Is(context.Cause(ctx), errCrashed) {
 		return errCrashed
 	}
 	return err
 }
 
-func (s service) runServer(ctx context.Context, e cluster.Env) error {
+func (s service) runServer(ctx context.Context, e cluster.Env, called func(error)) error {
 	return serve(ctx, e, e.Place.Listen, func(delta string) string {
 		if delta == "ping" {
 			return "pong"
@@ -175,6 +188,7 @@ func (s service) runServer(ctx context.Context, e cluster.Env) error {
 		if err != nil && s.has(retry) {
 			reply, err = call()
 		}
+		called(err)
 		switch {
 		case err == nil:
 			return reply

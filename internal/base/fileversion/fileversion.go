@@ -16,14 +16,16 @@ import (
 
 // The format versions that this build writes. It also reads all earlier ones.
 const (
-	Run        = 2 // trial.json, history.jsonl, nemesis.jsonl and replica logs
-	Result     = 1
-	Comparison = 1
-	Textbook   = 1
-	Probes     = 1
-	Coverage   = 1
-	Sites      = 1
-	Seed       = 1 // the seed.json of a failure that hunt.Check saved
+	Run = 2 // trial.json, history.jsonl, nemesis.jsonl and replica logs
+	// SupervisedTrial is that of trial.json if the run has exits that a restart policy may allow.
+	SupervisedTrial = 3
+	Result          = 1
+	Comparison      = 1
+	Textbook        = 1
+	Probes          = 1
+	Coverage        = 1
+	Sites           = 1
+	Seed            = 1 // the seed.json of a failure that hunt.Check saved
 
 	Trace       = 1
 	Explanation = 1
@@ -34,7 +36,7 @@ const (
 
 // newest maps the name of each versioned JSON file to its current version.
 var newest = map[string]int{
-	"trial.json": Run, "result.json": Result, "comparison.json": Comparison, "textbook.json": Textbook,
+	"trial.json": SupervisedTrial, "result.json": Result, "comparison.json": Comparison, "textbook.json": Textbook,
 	"probes.json": Probes, "seed.json": Seed, "trace.json": Trace, "explanation.json": Explanation, "neighbours.json": Neighbours,
 	"cause.json": Cause,
 }

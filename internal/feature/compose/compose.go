@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 )
 
 // These limit how often "restart" restarts a service that fails.
@@ -224,33 +224,16 @@ func (p *Project) addService(service types.ServiceConfig) {
 	p.changeHost(service.Name, func(host *cluster.Host) { *host = hostOf(service, p.from) })
 	limit := maxAuxiliaryRestarts
 	if p.isNode(service.Name) {
-		p.nodes[name], limit = program, maxNodeRestarts
+		p.nodes[name], limit = p.withPolicies(program, service), maxNodeRestarts
 	} else {
 		p.Companions[name] = program
 		if slices.ContainsFunc(service.Ports, func(port types.ServicePortConfig) bool { return port.Published != "" }) {
 			p.note("ignored in %s: ports: only the ports of nodes are published", service.Name)
 		}
 	}
-	if restarts := restartsOf(service, limit); restarts > 0 {
-		p.Restarts[name] = restarts
+	if policy, _ := runpolicy.ParseRestart(restartOf(service)); policy.Limit > 0 { // It is always valid.
+		p.Restarts[name] = min(policy.Limit, limit)
 	}
-}
-
-// restartsOf returns how often the service is restarted after a failure, at most limit.
-func restartsOf(service types.ServiceConfig, limit int) int {
-	policy, count, _ := strings.Cut(service.Restart, ":")
-	restarts, _ := strconv.Atoi(count) // Like Compose, take anything else to mean no limit.
-	if service.Deploy != nil && service.Deploy.RestartPolicy != nil {
-		deploy := service.Deploy.RestartPolicy
-		policy, restarts = cmp.Or(deploy.Condition, "any"), int(min(valueOf(deploy.MaxAttempts), uint64(limit)))
-	}
-	switch {
-	case policy == "" || policy == "no" || policy == "none":
-		return 0
-	case restarts > 0:
-		return min(restarts, limit)
-	}
-	return limit
 }
 
 // checkOrder reports dependencies that can never be met.

@@ -31,7 +31,7 @@ var applied = []string{
 	"healthcheck.disable", "healthcheck.interval", "healthcheck.retries", "healthcheck.start_period", "healthcheck.test", "healthcheck.timeout",
 	"hostname", "image", "links", "mem_limit", "name", "network_mode", "networks.aliases", "networks.ipv4_address", "networks.ipv6_address",
 	"ports.host_ip", "ports.mode", "ports.name", "ports.protocol", "ports.published", "ports.target", "profiles", "pull_policy", "restart", "scale",
-	"secrets.gid", "secrets.mode", "secrets.source", "secrets.target", "secrets.uid", "shm_size", "tmpfs", "ulimits", "user",
+	"secrets.gid", "secrets.mode", "secrets.source", "secrets.target", "secrets.uid", "shm_size", "stop_grace_period", "stop_signal", "tmpfs", "ulimits", "user",
 	"volumes.bind.create_host_path", "volumes.read_only", "volumes.source", "volumes.target", "volumes.tmpfs.mode", "volumes.tmpfs.size",
 	"volumes.type", "volumes.volume.subpath", "working_dir",
 }
@@ -74,14 +74,14 @@ var missed = map[string][]string{
 	"jobs are not run; use a service that another one waits for": {"/jobs"},
 }
 
-// withoutEffect are keys about things that a trial does not do, such as stopping a container gracefully.
+// withoutEffect are keys about things that a trial does not do, such as labeling a container.
 var withoutEffect = []string{
 	"/configs.labels", "/models", "/networks.attachable", "/networks.labels", "/secrets.labels", "/volumes.labels",
 	"annotations", "attach", "build.cache_from", "build.cache_to", "build.isolation", "build.labels", "build.provenance", "build.sbom",
 	"cpu_count", "cpu_percent", "credential_spec", "deploy.endpoint_mode", "deploy.labels", "deploy.mode", "deploy.placement",
 	"deploy.rollback_config", "deploy.update_config", "develop", "dockerfile", "healthcheck.start_interval", "init", "isolation", "label_file",
-	"labels", "log_driver", "log_opt", "logging", "ports.app_protocol", "pre_stop", "pull_refresh_after", "stdin_open", "stop_grace_period",
-	"stop_signal", "tty", "volumes.bind.selinux", "volumes.consistency", "volumes.volume.labels",
+	"labels", "log_driver", "log_opt", "logging", "ports.app_protocol", "pre_stop", "pull_refresh_after", "stdin_open",
+	"tty", "volumes.bind.selinux", "volumes.consistency", "volumes.volume.labels",
 }
 
 // insteadOf returns what happens in place of a key in missed, or "".

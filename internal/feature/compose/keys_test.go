@@ -170,6 +170,8 @@ func TestAppliedComposeKeysMatter(t *testing.T) {
 		"restart":                            "restart: «always|'no'»",
 		"scale":                              "scale: «1|2»",
 		"shm_size":                           "shm_size: «1|2»m",
+		"stop_signal":                        "stop_signal: SIGINT«1|2»m",
+		"stop_grace_period":                  "stop_grace_period: 1m«1|2»m",
 		"ulimits":                            "ulimits: {nofile: «1|2»}",
 		"image":                              "}, more: {image: «a|b»",
 		"volumes.bind.create_host_path":      "volumes: [{type: bind, source: ./new, target: /a, bind: {create_host_path: «true|false»}}]",

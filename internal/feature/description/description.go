@@ -6,11 +6,14 @@ package description
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
@@ -35,6 +38,9 @@ type Role struct {
 	Example cluster.Program
 	// Addresses, if not empty, says why each node needs an IP address of its own.
 	Addresses string
+	// These replace the fields of a cluster.Program, unless they are zero.
+	Restart, StopSignal string
+	StopGracePeriod     time.Duration
 }
 
 // Each translates the roles that a user has declared, or else the zero role.
@@ -81,10 +87,35 @@ func (s System) Serving(c cluster.Cluster) []cluster.Node {
 	return xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return serving == nil || slices.Contains(serving, c.Role(node)) })
 }
 
+// Validate checks the settings that are written alike wherever the system is described.
+func (s System) Validate() error {
+	for _, r := range s {
+		if err := runpolicy.Validate(r.Restart, r.StopSignal, r.StopGracePeriod); err != nil && r.Name != "" {
+			return fmt.Errorf("role %s: %w", r.Name, err)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// complete adds the settings of a node's role to its program.
+func (s System) complete(program func(cluster.Place) cluster.Program) func(cluster.Place) cluster.Program {
+	return func(place cluster.Place) cluster.Program {
+		p, r := program(place), xslices.Find(s, func(r Role) bool { return r.Name == place.Roles[place.Node] || r.Name == "" })
+		p.Restart, p.StopSignal = cmp.Or(r.Restart, p.Restart), cmp.Or(r.StopSignal, p.StopSignal)
+		p.StopGracePeriod = cmp.Or(r.StopGracePeriod, p.StopGracePeriod)
+		return p
+	}
+}
+
 // Compile completes a target, which has the settings that concern no role, and its Program. Unless it has a world, it gets
 // the one that suits it if that is among the given ones. An obstacle keeps the simulation from being that.
 func (s System) Compile(target *harness.Target, obstacle string, worlds ...cluster.World) {
-	target.Roles = s.roles()
+	target.Roles, target.Program = s.roles(), s.complete(target.Program)
+	if target.Upgrade != nil {
+		target.Upgrade.Program = s.complete(target.Upgrade.Program)
+	}
 	if !slices.ContainsFunc(s, func(r Role) bool { return r.Nodes == 0 }) {
 		target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, xslices.Sum(s, func(r Role) int { return r.Nodes }))
 	}

@@ -74,6 +74,31 @@ func OfNode(run *history.Run, node string) []Window {
 	return windows(absences(run, hit), func(absent []string) bool { return !slices.Contains(absent, node) })
 }
 
+// Disturbances returns the times in which one of the nodes that a node needs was faulted, starting, or out of its reach. A node
+// that is paused reaches none.
+func Disturbances(run *history.Run, node string, needs []string) (spans []service.Span) {
+	needed := func(other string) bool { return slices.Contains(needs, other) }
+	used := func(l history.Link) bool { return (needed(l.From) || l.From == node) && (needed(l.To) || l.To == node) }
+	hit := func(f incident.Incident) []string {
+		paused := f.Of().Away && !f.Of().Ends && slices.Contains(f.Nodes, node)
+		if paused || slices.ContainsFunc(f.Directed(), used) || len(f.Links) == 0 && slices.ContainsFunc(f.Nodes, needed) {
+			return needs
+		}
+		return nil
+	}
+	for _, a := range absences(run, hit) {
+		if slices.ContainsFunc(a.nodes, needed) {
+			spans = append(spans, a.Span)
+		}
+	}
+	for _, e := range run.Events {
+		if e.Type == history.Restart && e.Took > 0 && len(topology.Of(run.Manifest).Tested(needs)) > 0 {
+			spans = append(spans, service.Span{From: e.Time - e.Took, To: e.Time})
+		}
+	}
+	return spans
+}
+
 // cutOff returns nodes without which the others are fully connected. Unless partial is set, those must be cut off from
 // the others completely. If there are no such nodes, it returns all.
 func cutOff(members []string, links []history.Link, partial bool) (absent []string) {

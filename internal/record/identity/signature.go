@@ -3,6 +3,7 @@ package identity
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -65,6 +66,17 @@ func OfCrash(status, quoted string) ID {
 	}
 	id.Message = cmp.Or(id.Message, status, "no message")
 	return id
+}
+
+// IsAbnormal reports whether a program has ended by a panic or a signal, instead of choosing to exit. A shell reports the
+// signal of its child as a status above 128.
+func IsAbnormal(status, quoted string) bool {
+	const rustPanic, firstSignal, lastSignal = 101, 129, 159
+	var code int
+	if _, err := fmt.Sscanf(status, "exit status %d", &code); err != nil || firstSignal <= code && code <= lastSignal {
+		return true
+	}
+	return code == rustPanic && strings.Contains(quoted, "panicked at") || slices.ContainsFunc(strings.Split(quoted, "\n"), goPanic().MatchString)
 }
 
 // panicking returns the function of a Go stack trace that has caused the panic, or "".

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // maxPeers is the number of nodes that a clause names.
@@ -20,7 +21,7 @@ func (f Incident) When() string {
 	switch {
 	case family.Instant && family.On != history.OnMembers: // whose changes take a while
 		return "at " + Seconds(f.End)
-	case down && f.Over():
+	case down && f.Over() && f.Mode != marks.Restarted:
 		return f.period(down) + " and restarted at " + Seconds(f.End)
 	}
 	return f.period(down)
@@ -56,6 +57,8 @@ func (f Incident) about(node string) string {
 		who = whose(f.Nodes, f.Processes)
 	}
 	switch family := f.Of(); {
+	case f.Type == history.Crash && f.Mode == marks.Restarted:
+		return who + " had exited under its restart policy" + aside(f.Detail)
 	case f.Type == history.Crash:
 		return who + " had crashed" + aside(f.Detail)
 	case family.On == history.OnClocks:

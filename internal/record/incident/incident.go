@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // An Incident is an injected fault or a crash.
@@ -24,7 +25,8 @@ type Incident struct {
 	history.Event
 	// Begin is when the injection began, which can hit some victims before the event's Time.
 	Begin time.Duration
-	// End is when the fault was healed or the node restarted, or history.Never. An instant fault ends with its injection.
+	// End is when the fault was healed or the node restarted, or history.Never. An instant fault ends with its injection,
+	// and so does an exit under a restart policy, because the restart is part of the system's recovery.
 	End time.Duration
 	// Heal is nil unless the fault has such an event.
 	Heal *history.Event
@@ -58,7 +60,7 @@ type pairing struct {
 
 func (p *pairing) add(e *history.Event, begin time.Duration) {
 	end := history.Never
-	if e.Of().Instant {
+	if e.Of().Instant || e.Type == history.Crash && e.Mode == marks.Restarted {
 		end = e.Time
 	}
 	p.all = append(p.all, Incident{Event: *e, Begin: begin, End: end})

@@ -88,7 +88,9 @@ func (f Incident) withRole(nodes string) string {
 func Name(e history.Event) string {
 	const limit = 12
 	words := []string{e.Family, e.Shape}
-	if e.Type == history.Crash {
+	if e.Type == history.Crash && e.Mode == marks.Restarted {
+		words = []string{"exit of"}
+	} else if e.Type == history.Crash {
 		words = []string{"crash of"}
 	}
 	if !strings.HasSuffix(e.Shape, "="+e.Role) {

@@ -22,3 +22,9 @@ func Refusal(reason string) (cause string, refused bool) {
 
 // Reset is the mode of a lost reply whose connection was reset at once.
 const Reset = "reset"
+
+// These are the modes of a history.Crash that was an ordinary exit.
+const (
+	Restarted    = "restarted"    // by the node's restart policy
+	Unsupervised = "unsupervised" // the node has no policy
+)

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 )
 
@@ -110,4 +111,6 @@ func evidenceRows(run *history.Run, v anomaly.Violation) (rows []Row) {
 }
 
 // isUnclear reports whether an event may have affected the cluster, although it is no injected fault.
-func isUnclear(e history.Event) bool { return e.Type == history.Trouble || e.Type == history.Crash }
+func isUnclear(e history.Event) bool {
+	return e.Type == history.Trouble || e.Type == history.Crash && e.Mode != marks.Restarted
+}

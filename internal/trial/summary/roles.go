@@ -9,9 +9,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
@@ -29,6 +31,19 @@ func (s *Summary) addRoles(m history.Manifest) {
 		}
 		return text
 	}), "; "))
+}
+
+// addRestarts counts the exits after which a restart policy has started a node again.
+func (s *Summary) addRestarts(run *history.Run) {
+	counts := xslices.FilterMap(run.Nodes(), func(node string) (string, bool) {
+		exits := xslices.Count(run.Events, func(e history.Event) bool {
+			return e.Type == history.Crash && e.Mode == marks.Restarted && slices.Contains(e.Nodes, node)
+		})
+		return node + " " + plural.Count(exits, "time"), exits > 0
+	})
+	if len(counts) > 0 {
+		s.Add("restarted", plural.And(counts)+", by the restart policy")
+	}
 }
 
 // persistenceAdvice returns a hint if a dependency may have forgotten its data in a restart, or "". That is so if the

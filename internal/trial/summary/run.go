@@ -65,6 +65,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 	if run.IsTrial() {
 		s.Add("tested", fmt.Sprintf("%s, %s, seed %d", work(run.Manifest, figures), Faults(figures.Faults), run.Manifest.Seed))
 		s.addRoles(run.Manifest)
+		s.addRestarts(run)
 	}
 	if figures.Settling < 0 { // An update that seems lost may only be late.
 		s.Add("timing", run.Timing())

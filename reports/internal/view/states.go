@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // maxStates bounds the states of nodes that are drawn.
@@ -69,6 +71,10 @@ func states(run *history.Run, end time.Duration) []state {
 		case history.Crash:
 			for _, node := range e.Nodes {
 				exited[node] = begin(node, crash, "exited", e.Time)
+				if e.Mode == marks.Restarted {
+					all[exited[node]].To = e.Time + runpolicy.Backoff(1)
+					delete(exited, node)
+				}
 			}
 		case history.Members:
 			settle(e.Nodes, e.Time)

@@ -68,6 +68,8 @@ type ClockRequest struct {
 type SignalRequest struct {
 	Process string         `json:"process"`
 	Signal  syscall.Signal `json:"signal"`
+	// Instead names the stop signal that replaces SIGTERM, if any.
+	Instead string `json:"instead,omitempty"`
 }
 
 // A DiskRequest does that to the node's disk.

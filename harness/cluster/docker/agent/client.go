@@ -64,7 +64,7 @@ func (c *Client) Do(ctx context.Context, request Request) (Response, error) {
 
 // Signal asks for a signal to all processes with that name, or to every one if it is empty.
 func (c *Client) Signal(ctx context.Context, process string, signal syscall.Signal) error {
-	_, err := c.Do(ctx, Request{Signal: &SignalRequest{process, signal}})
+	_, err := c.Do(ctx, Request{Signal: &SignalRequest{Process: process, Signal: signal}})
 	return err
 }
 

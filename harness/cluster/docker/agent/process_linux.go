@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -41,7 +42,7 @@ func signal(request SignalRequest) error {
 			return err
 		}
 		if request.Signal == syscall.SIGTERM {
-			return terminate(found)
+			return terminate(found, runpolicy.Signal(request.Instead))
 		}
 		if request.Signal == syscall.SIGQUIT {
 			return proc.Quit(found)

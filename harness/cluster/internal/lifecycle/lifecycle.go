@@ -22,8 +22,10 @@ var ErrClosed = errors.New("the cluster is closed")
 // A Run is one run of a node's program.
 type Run interface {
 	// Signal sends SIGSTOP, SIGCONT or SIGKILL to all processes of the run, and returns nil once they have obeyed.
-	// It also sends SIGTERM, and SIGQUIT as package quit does, and then does not wait.
+	// It also sends SIGQUIT as package quit does, and then does not wait.
 	Signal(context.Context, syscall.Signal) error
+	// Terminate sends a Program.StopSignal, and does not wait.
+	Terminate(ctx context.Context, signal string) error
 	// Await returns when the run has ended.
 	Await()
 	// End is called after that, and returns when all that the run said is in its logs.
@@ -49,9 +51,10 @@ type Node[R Run] struct {
 
 // A life is what is known of a run.
 type life[R Run] struct {
-	run     R
-	output  logs.Output
-	started time.Time
+	run        R
+	output     logs.Output
+	started    time.Time
+	stopSignal string
 
 	// Guarded by Node.mu.
 	state  cluster.State
@@ -128,7 +131,7 @@ func (n *Node[R]) Start(ctx context.Context, program cluster.Program, begin Begi
 	if err != nil {
 		return err
 	}
-	l := &life[R]{output: output, started: time.Now(), state: cluster.Running, gone: make(chan struct{})}
+	l := &life[R]{output: output, started: time.Now(), stopSignal: program.StopSignal, state: cluster.Running, gone: make(chan struct{})}
 	if l.run, err = begin(program, output); err != nil {
 		output.Close()
 		return err

@@ -41,6 +41,8 @@ func (f *fake) Signal(_ context.Context, signal syscall.Signal) error {
 	return nil
 }
 
+func (f *fake) Terminate(ctx context.Context, _ string) error { return f.Signal(ctx, syscall.SIGTERM) }
+
 func (f *fake) Await() { <-f.ended }
 
 func (f *fake) End() Ending { return Exit(f.status, f.unseen) }

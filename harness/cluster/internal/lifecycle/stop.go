@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -27,7 +26,7 @@ func (all Nodes[R, N]) Stop(ctx context.Context, name cluster.Node, timeout time
 	return status, err
 }
 
-// Stop sends SIGTERM to the run, and kills it after the timeout. The node is not held meanwhile, so it can be
+// Stop sends the stop signal to the run, and kills it after the timeout. The node is not held meanwhile, so it can be
 // killed or closed. The status is empty unless the run has exited by itself.
 func (n *Node[R]) Stop(ctx context.Context, timeout time.Duration) (status string, err error) {
 	l, err := n.terminate(ctx)
@@ -48,7 +47,7 @@ func (n *Node[R]) Stop(ctx context.Context, timeout time.Duration) (status strin
 	return "", n.kill(ctx)
 }
 
-// terminate sends SIGTERM and returns the life that received it, or nil.
+// terminate sends the stop signal and returns the life that received it, or nil.
 func (n *Node[R]) terminate(ctx context.Context) (*life[R], error) {
 	defer n.Hold()()
 	if n.AtRest() == nil {
@@ -58,7 +57,7 @@ func (n *Node[R]) terminate(ctx context.Context) (*life[R], error) {
 	n.mu.Lock()
 	l.stopping = true
 	n.mu.Unlock()
-	err := l.run.Signal(ctx, syscall.SIGTERM)
+	err := l.run.Terminate(ctx, l.stopSignal)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if err != nil && !l.ended {

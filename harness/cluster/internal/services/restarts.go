@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 )
 
 const (
@@ -18,9 +19,6 @@ const (
 	// settlePoll is how often begin looks for services that are being restarted.
 	settlePoll = 50 * time.Millisecond
 )
-
-// restartPause returns the pause before the nth restart. It doubles from 0.1 to 3.2 seconds.
-func restartPause(n int) time.Duration { return 100 * time.Millisecond << min(n-1, 5) }
 
 func afterRestarts(n int) string {
 	if n == 0 {
@@ -67,7 +65,7 @@ func (s *Startup) NodeExited(name cluster.Node, status string) {
 		s.world.Report("%s exited during startup: %s; restarting it", name, status)
 	}
 	s.running.Go(func() { // Start waits until this call has returned.
-		if !concurrently.Sleep(s.life, restartPause(n)) {
+		if !concurrently.Sleep(s.life, runpolicy.Backoff(n)) {
 			return
 		}
 		if err := s.world.StartNode(s.life, name); err != nil {

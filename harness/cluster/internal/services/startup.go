@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 )
 
 // A World runs the programs of a [Startup].
@@ -128,7 +129,7 @@ func (s *Startup) accompany(name string) {
 			return
 		}
 		s.restarting(name, failure, start)
-		if !concurrently.Sleep(s.life, restartPause(start)) {
+		if !concurrently.Sleep(s.life, runpolicy.Backoff(start)) {
 			return
 		}
 	}

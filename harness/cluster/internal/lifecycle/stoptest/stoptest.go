@@ -16,6 +16,8 @@ import (
 // idle announces that the node's traps are set, and keeps it running.
 const idle = `echo ready; while :; do sleep 0.05; done`
 
+const ownSignal = "has its own signal"
+
 // Run stops nodes that react to SIGTERM in different ways. Build returns a cluster that is closed with the test.
 func Run(t *testing.T, build func(*testing.T, cluster.Spec) cluster.Cluster) {
 	for _, test := range []struct {
@@ -29,6 +31,7 @@ func Run(t *testing.T, build func(*testing.T, cluster.Spec) cluster.Cluster) {
 		{"has no handler", `echo ready; exec sleep 600`, time.Minute, "signal: terminated", "", false},
 		{"ignores the signal", `trap '' TERM; ` + idle, 100 * time.Millisecond, "", "", false},
 		{"runs under a shell", `sh -c "trap 'sleep 0.2; echo flushed; exit' TERM; ` + idle + `"; true`, time.Minute, " ", "flushed", false},
+		{ownSignal, `trap '' TERM; trap 'echo flushed; exit 4' USR1; ` + idle, time.Minute, "exit status 4", "flushed", false},
 		{"crashes", `ulimit -c 0; trap 'kill -s SEGV $$' TERM; ` + idle, time.Minute, "segmentation fault", "", true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -36,7 +39,11 @@ func Run(t *testing.T, build func(*testing.T, cluster.Spec) cluster.Cluster) {
 			spec := cluster.Spec{
 				Nodes: cluster.Names(1), Logs: t.TempDir(), Faults: []cluster.Fault{cluster.StopFault},
 				Program: func(cluster.Place) cluster.Program {
-					return cluster.Program{Path: "sh", Args: []string{"-c", test.script}}
+					program := cluster.Program{Path: "sh", Args: []string{"-c", test.script}}
+					if test.name == ownSignal {
+						program.StopSignal = "SIGUSR1"
+					}
+					return program
 				},
 				Exited: func(cluster.Node, string) { crashed.Store(true) },
 			}

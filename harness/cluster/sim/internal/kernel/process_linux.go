@@ -112,8 +112,8 @@ func (p *Process) Kill() {
 	}
 }
 
-// Terminate delivers SIGTERM, which ends a process that neither handles nor ignores it.
-func (p *Process) Terminate() { _ = p.signal(p.config.PID, unix.SIGTERM) } // which fails only for another PID
+// Terminate delivers a signal such as SIGTERM, which ends a process that neither handles nor ignores it.
+func (p *Process) Terminate(signal unix.Signal) { _ = p.signal(p.config.PID, signal) } // which fails only for another PID
 
 // CloseSockets closes the connections of the clients.
 func (p *Process) CloseSockets() { p.sockets.Release() }

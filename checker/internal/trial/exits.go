@@ -1,0 +1,109 @@
+package trial
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/calm"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
+)
+
+// A node may find out late that a service was away, from an old connection or a timeout. It has busyNotice for that if it serves
+// updates, and otherwise idleNotice.
+const (
+	busyNotice = 5 * time.Second
+	idleNotice = 30 * time.Second
+)
+
+// exits are the crash events of a run, by what they mean. Those of supervised nodes are allowed, and left out, while a service
+// that they depend on is faulted, unreachable or recovering.
+type exits struct {
+	avoidable []history.Event // the crashes that a restart policy would have allowed
+	looping   []history.Event // They continued a row of allowed exits beyond the recovery timeout.
+	crashes   []history.Event
+	untested  []history.Event // the other exits of dependencies
+}
+
+func exitsOf(run *history.Run) (all exits) {
+	record := sync.OnceValue(func() *service.Record { return service.Of(run) })
+	disturbances, lastAllowed := map[string][]service.Span{}, map[string]time.Duration{}
+	for _, e := range eventsOf(run, history.Crash) {
+		if len(e.Nodes) == 0 || excused(run, e) {
+			continue
+		}
+		node := e.Nodes[0]
+		if _, known := disturbances[node]; !known && len(e.Needs) > 0 {
+			disturbances[node] = calm.Disturbances(run, node, e.Needs)
+		}
+		began := xslices.Filter(disturbances[node], func(s service.Span) bool { return s.From <= e.Time && len(e.Needs) > 0 })
+		var undisturbed time.Duration // by the time of the exit
+		explained := len(began) > 0
+		if explained {
+			undisturbed = max(e.Time-slices.Max(xslices.Map(began, func(s service.Span) time.Duration { return s.To })), 0)
+			inRow := lastAllowed[node] > 0 && e.Time-lastAllowed[node] < runpolicy.Stable+runpolicy.Backoff(math.MaxInt)
+			recovered := record().Requests(serving.Updates, []string{node}, service.Span{From: e.Time - undisturbed + busyNotice, To: e.Time}).Served()
+			explained = !recovered && (inRow || undisturbed <= idleNotice)
+		}
+		allowed := explained && e.Mode == marks.Restarted
+		switch {
+		case allowed && undisturbed <= recoveryTimeout(run):
+			lastAllowed[node] = e.Time
+		case topology.Of(run.Manifest).IsDependency(node):
+			all.untested = append(all.untested, e)
+		case allowed:
+			all.looping, lastAllowed[node] = append(all.looping, e), e.Time
+		case explained:
+			all.avoidable, all.crashes = append(all.avoidable, e), append(all.crashes, e)
+		default:
+			all.crashes = append(all.crashes, e)
+		}
+	}
+	return all
+}
+
+// advice returns a sentence after a space on how a crash relates to restart policies, or "".
+func (x exits) advice(run *history.Run, crash history.Event) string {
+	switch {
+	case crash.Mode == marks.Restarted:
+		return " Its restart policy does not allow this exit, because no service that it depends on was faulted, unreachable or recovering."
+	case !slices.ContainsFunc(x.avoidable, func(e history.Event) bool { return e.Time == crash.Time }):
+		return ""
+	case run.Manifest.File != "":
+		return ` A service that it depends on was away; if it is meant to exit then, add "restart: on-failure" to its role.`
+	}
+	return ` A service that it depends on was away; if it is meant to exit then, set its Restart to "on-failure".`
+}
+
+// loops returns a violation for the first node that kept exiting.
+func (x exits) loops(run *history.Run) []anomaly.Violation {
+	if len(x.looping) == 0 {
+		return nil
+	}
+	e := x.looping[0]
+	return []anomaly.Violation{{Anomaly: anomaly.NoRecovery, Time: e.Time, Node: e.Nodes[0], Sentence: fmt.Sprintf(
+		"%s did not recover: at %s, the services that it depends on had been back for over %v, but it still exited after each restart, with %s; its log ends with: %s.%s",
+		e.Nodes[0], sentence.Seconds(e.Time), recoveryTimeout(run), e.Detail, sentence.OneLine(e.Reason), raiseRecovery)}}
+}
+
+// gaps returns a sentence if a dependency has exited for no reason.
+func (x exits) gaps() []string {
+	return xslices.Map(x.untested[:min(len(x.untested), 1)], func(e history.Event) string {
+		return fmt.Sprintf("The dependency %s exited by itself at %s (%s), which says nothing about the system under test.", e.Nodes[0], sentence.Seconds(e.Time), e.Detail)
+	})
+}
+
+func recoveryTimeout(run *history.Run) time.Duration {
+	return cmp.Or(run.Manifest.Timeouts.Recovery, run.Manifest.Derived.RecoveryTimeout, defaultRecoveryTimeout)
+}

@@ -1,0 +1,50 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/harness/internal/listening"
+	"github.com/rashomon-io/rashomon/harness/internal/supervise"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+// AwaitStable waits until no supervised node keeps exiting, and records those that still do after the recovery timeout. That
+// timeout begins when the other nodes are up.
+func (w *Waiter) AwaitStable(ctx context.Context, healed time.Duration, supervisor *supervise.Cluster) {
+	for deadline := healed + w.Timeout(); len(supervisor.Loops()) > 0 && concurrently.Sleep(ctx, listening.Probe); {
+		now, loops := w.Load.Recorder.Now(), supervisor.Loops()
+		otherStarts := slices.ContainsFunc(w.Load.Members.Nodes(), func(node cluster.Node) bool {
+			return w.Nodes.isStarting(node) && !slices.ContainsFunc(loops, func(l supervise.Loop) bool { return l.Node == node })
+		})
+		if otherStarts && w.Limits.Requested.Recovery == 0 && now < healed+w.Limits.Start {
+			deadline = now + w.Timeout()
+		}
+		s := shortfall{outOfTime: !w.Limits.Fits(listening.Probe, limits.ForFinalReads), down: map[cluster.Node]error{}}
+		for _, loop := range loops {
+			if exited := now - time.Since(loop.Exited); exited > deadline || s.outOfTime && exited > healed {
+				s.down[loop.Node] = fmt.Errorf("%w %s in a row, last with %s", errLoops, plural.Count(loop.Exits, "time"), loop.Status)
+			}
+		}
+		if len(s.down) == 0 && !s.outOfTime {
+			continue
+		}
+		others, _ := w.Nodes.down(ctx, nil, xslices.Map(loops, func(l supervise.Loop) cluster.Node { return l.Node }))
+		maps.Copy(s.down, others)
+		w.record(ctx, s, healed, "")
+		for _, loop := range loops {
+			supervisor.Abandon(loop.Node)
+		}
+		return
+	}
+}
+
+var errLoops = errors.New("it has exited")
