@@ -21,10 +21,9 @@ const provenFailures = 6
 // stuckAfter is how long a node must have served nothing before a restart waits for it. It outlasts an ordinary fault.
 const stuckAfter = 3 * time.Second
 
-// Patience returns how long after a fault the cluster may take to serve. A health check may show that it is still starting.
+// Patience returns how long after a fault the cluster may take to serve. A node that is still starting has the start timeout first.
 func (w *Waiter) Patience() time.Duration {
-	starts := func(node cluster.Node) bool { return w.Nodes.Health(node) != nil && w.Nodes.isStarting(node) }
-	if w.Limits.Requested.Recovery == 0 && slices.ContainsFunc(w.Load.Members.Nodes(), starts) {
+	if w.Limits.Requested.Recovery == 0 && slices.ContainsFunc(w.Load.Members.Nodes(), w.Nodes.isStarting) {
 		return w.Limits.Start + w.Timeout()
 	}
 	return w.Timeout()
