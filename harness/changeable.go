@@ -50,7 +50,7 @@ func (t Trial) Supports(ctx context.Context, fault cluster.Fault) error {
 		return t.changeable()
 	case fault == cluster.AddressFault:
 		return t.canChangeAddresses(ctx)
-	case isMaintenance(fault):
+	case slices.Contains(maintenanceFaults, fault):
 		return t.canMaintain(fault)
 	case fault == cluster.VersionFault && t.Target.Upgrade == nil:
 		return fmt.Errorf("target %s has no version to upgrade to; set one, as in etcd:version=3.5.21,upgrade=3.6.5", t.Target)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
@@ -36,18 +37,16 @@ func (m Maintenance) has(fault cluster.Fault) bool {
 		fault == cluster.AdminFault && m.Admin != nil
 }
 
-// isMaintenance reports whether the fault is one of the operations of [Maintenance].
-func isMaintenance(fault cluster.Fault) bool {
-	return fault == cluster.TransferFault || fault == cluster.SnapshotFault || fault == cluster.CompactFault || fault == cluster.DefragFault ||
-		fault == cluster.AdminFault
-}
+// maintenanceFaults are the operations of [Maintenance].
+var maintenanceFaults = []cluster.Fault{cluster.TransferFault, cluster.SnapshotFault, cluster.CompactFault, cluster.DefragFault, cluster.AdminFault}
 
 // canMaintain returns why the trial cannot inject a maintenance fault, or nil.
 func (t *Trial) canMaintain(fault cluster.Fault) error {
+	defined := t.Target.Maintenance.has(fault) || slices.ContainsFunc(t.Target.Roles, func(r Role) bool { return r.Maintenance.has(fault) })
 	switch _, attached := t.World.(cluster.Standing); {
-	case !t.Target.Maintenance.has(fault) && t.Target.File != "":
+	case !defined && t.Target.File != "":
 		return fmt.Errorf(`the file of target %s has no %s step under "maintenance"`, t.Target.Name, fault)
-	case !t.Target.Maintenance.has(fault):
+	case !defined:
 		return fmt.Errorf("target %s has no %s operation", t.Target, fault)
 	case attached && fault == cluster.CompactFault:
 		return errors.New("compaction would discard history that other users of an attached cluster may need")

@@ -36,6 +36,8 @@ type Role struct {
 	// it, are what the next role's need at their start. It is called as Target.Ready is,
 	// within the same start timeout. By default, a dependency is ready when its nodes listen.
 	Ready func(context.Context, cluster.Cluster) error
+	// Maintenance has the operations of this role's nodes, even if they are dependencies. The target cannot have the same ones.
+	Maintenance Maintenance
 	// Health, if not nil, returns nil while a node of this role is up. Unlike Ready, it is called again after faults, also
 	// concurrently, so it must change nothing. By default, a node is up when it listens or, if it never had a port, when it runs.
 	Health func(context.Context, cluster.Cluster, cluster.Node) error
@@ -88,6 +90,8 @@ func (t Target) validateRoles() error {
 		switch {
 		case role.Dependency && role.Serves:
 			return fmt.Errorf("trial: role %s of %s is a dependency, so it cannot serve the clients", role.Name, t)
+		case slices.ContainsFunc(maintenanceFaults, func(f cluster.Fault) bool { return role.Maintenance.has(f) && t.Maintenance.has(f) }):
+			return fmt.Errorf("trial: role %s and %s itself have the same maintenance operation; give it only to roles", role.Name, t)
 		case role.Port < 0 || role.Port > math.MaxUint16:
 			return fmt.Errorf("trial: invalid port %d of role %s (want 1 to %d)", role.Port, role.Name, math.MaxUint16)
 		}

@@ -54,6 +54,8 @@ type Family struct {
 	// maintenance marks stop and the target's operations. They run beside the other faults and count
 	// their effects.
 	maintenance bool
+	// definedBy, if not nil, reports whether a target or a role has the operation that the family calls.
+	definedBy func(harness.Maintenance) bool
 }
 
 // A Hit is what Inject and Heal work on. Links and clocks of the cluster are the

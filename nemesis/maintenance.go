@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // maxErrorNote limits the bytes of an operation's error that an event quotes.
@@ -31,18 +32,23 @@ func operationFamily(family history.Family, need cluster.Fault, action string, c
 		Family: family, Doc: action + " nodes, if the target supports it", action: action,
 		Needs: []cluster.Fault{need}, Shapes: Roles(), ByName: true, maintenance: true,
 		Inject: func(ctx context.Context, hit Hit) (string, error) {
-			return hit.operate(ctx, choose(hit.stage.Maintenance))
+			return hit.operate(ctx, choose)
 		},
+		definedBy: func(m harness.Maintenance) bool { return choose(m) != nil },
 	}
 }
 
 // operate calls an operation on the victims. A failure is noted and not returned: it is normal during an outage,
 // and the operation may have had an effect that a replay must repeat.
-func (h Hit) operate(ctx context.Context, do operation) (note string, err error) {
-	if do == nil {
-		return "", fmt.Errorf("the target lacks this operation: %w", errors.ErrUnsupported)
-	}
+func (h Hit) operate(ctx context.Context, choose func(harness.Maintenance) operation) (note string, err error) {
 	return h.count(ctx, history.Successes, func(ctx context.Context, node cluster.Node) (string, bool, error) {
+		do := choose(h.stage.Maintenance)
+		if do == nil {
+			do = choose(xslices.Find(h.stage.Roles, func(r harness.Role) bool { return r.Name == h.Cluster.Role(node) }).Maintenance)
+		}
+		if do == nil {
+			return "", false, fmt.Errorf("the target lacks this operation for %s: %w", node, errors.ErrUnsupported)
+		}
 		err := do(ctx, h.Cluster, node)
 		switch {
 		case err == nil:
@@ -80,4 +86,18 @@ func (h Hit) count(ctx context.Context, counter history.Counter, act func(contex
 		outcomes[i] = node + " " + outcomes[i]
 	}
 	return strings.Join(outcomes, "; "), nil
+}
+
+// placeAtOwners returns the cards of a maintenance fault for the roles that have its operation, if any do.
+func (l *roleLayout) placeAtOwners(c card, nodes []cluster.Node) (cards []placedCard) {
+	if c.family.definedBy == nil || c.shape.members != nil || c.shape.writer || c.shape.atSite {
+		return nil
+	}
+	for i, role := range l.declared {
+		if c.family.definedBy(role.Maintenance) {
+			c.role, c.scope = role.Name, scope{nodes: l.With(role.Name, slices.Concat(nodes, l.spares))}
+			cards = append(cards, placedCard{c, turn{i, everyone}})
+		}
+	}
+	return cards
 }

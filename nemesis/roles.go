@@ -32,15 +32,20 @@ func (l *roleLayout) place(p pick, shape Shape, nodes []cluster.Node) (cards []p
 	if l == nil {
 		l = new(roleLayout)
 	}
-	groups := l.Groups(nodes)
+	groups, owned := l.Groups(nodes), l.placeAtOwners(plain, nodes)
 	switch {
 	case p.role+p.to != "":
 		cards = l.placeSelected(plain, nodes)
+	case owned != nil:
+		aims := shape.Leader || shape.Follower
+		cards = xslices.Filter(owned, func(c placedCard) bool {
+			return !aims || len(l.leaders) == 0 || len(among(l.leaders, c.scope.nodes)) > 0
+		})
 	case len(groups) > 1:
 		cards = l.placeInGroups(plain, p.whole, nodes)
 	}
 	cards = xslices.Filter(cards, func(c placedCard) bool { return c.scope.fits(shape, nodes) })
-	if len(cards) == 0 && p.role+p.to == "" && (len(groups) == 1 || !p.whole) {
+	if len(cards) == 0 && owned == nil && p.role+p.to == "" && (len(groups) == 1 || !p.whole) {
 		return []placedCard{{plain, turn{other: everyone}}}
 	}
 	return cards

@@ -17,7 +17,8 @@ import (
 // A roleLayout is what a schedule knows of a system's roles. It is nil if there are none.
 type roleLayout struct {
 	topology.Topology
-	spares []cluster.Node
+	declared []harness.Role
+	spares   []cluster.Node
 	// leaders are the nodes that led when the faults began. If there were none, leaderless says whether any ever does.
 	leaders    []cluster.Node
 	leaderless bool
@@ -29,7 +30,7 @@ func layoutOf(ctx context.Context, stage harness.Stage) *roleLayout {
 	if t.Roles == nil {
 		return nil
 	}
-	layout := &roleLayout{Topology: t, spares: stage.Spares, leaderless: stage.Leader == nil}
+	layout := &roleLayout{Topology: t, declared: stage.Roles, spares: stage.Spares, leaderless: stage.Leader == nil}
 	if stage.Leaders != nil && len(t.Groups(stage.Cluster.Nodes())) > 1 {
 		ctx, cancel := context.WithTimeout(ctx, max(leaderBound, stage.LeaderTimeout))
 		defer cancel()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -28,6 +29,7 @@ var transfer = Family{
 	Inject: transferLeadership,
 
 	maintenance: true,
+	definedBy:   func(m harness.Maintenance) bool { return m.Transfer != nil },
 }
 
 // aimTransfer finds the leader that is to hand over, or returns why there can be no transfer.
@@ -48,10 +50,12 @@ func (p *player) aimTransfer(ctx context.Context, f *fault) (err error) {
 }
 
 func transferLeadership(ctx context.Context, hit Hit) (note string, err error) {
-	var do operation
-	if transfer := hit.stage.Maintenance.Transfer; transfer != nil {
-		do = func(ctx context.Context, c cluster.Cluster, successor cluster.Node) error {
-			return transfer(ctx, c, hit.leader, successor)
+	do := func(m harness.Maintenance) operation {
+		if m.Transfer == nil {
+			return nil
+		}
+		return func(ctx context.Context, c cluster.Cluster, successor cluster.Node) error {
+			return m.Transfer(ctx, c, hit.leader, successor)
 		}
 	}
 	if note, err = hit.operate(ctx, do); err != nil {

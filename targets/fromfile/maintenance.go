@@ -1,6 +1,7 @@
 package fromfile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,24 +23,32 @@ type maintenance struct {
 
 // addMaintenance adds the maintenance steps to those that the file validates.
 func (f *file) addMaintenance(steps map[string]*step) error {
-	m := f.Maintenance
-	if len(m.Transfer) > 0 && f.Leader == (inquiry{}) && f.Logs.Elected.Regexp == nil && f.Probe == nil {
-		return errors.New(`maintenance: transfer needs to know which node leads; add "leader", "logs: elected" or "probe"`)
+	err := f.addOperations(steps, "", role{Maintenance: f.Maintenance})
+	for _, r := range f.Roles {
+		err = cmp.Or(err, f.addOperations(steps, "roles: "+r.Name+": ", r))
+	}
+	return err
+}
+
+func (f *file) addOperations(steps map[string]*step, prefix string, r role) error {
+	m := r.Maintenance
+	if len(m.Transfer) > 0 && r.Leader == nil && f.Leader == (inquiry{}) && f.Logs.Elected.Regexp == nil && f.Probe == nil {
+		return errors.New(prefix + `maintenance: transfer needs to know which node leads; add "leader", "logs: elected" or "probe"`)
 	}
 	for _, operation := range []struct {
 		name  string
 		steps actions
 	}{{"transfer", m.Transfer}, {"snapshot", m.Snapshot}, {"compact", m.Compact}, {"defrag", m.Defrag}, {"admin", m.Admin}} {
 		if _, custom := f.Faults[operation.name]; custom && len(operation.steps) > 0 {
-			return errors.New("maintenance: " + operation.name + ` is also defined under "faults"; remove one of the two`)
+			return errors.New(prefix + "maintenance: " + operation.name + ` is also defined under "faults"; remove one of the two`)
 		}
-		operation.steps.addSteps(steps, "maintenance: "+operation.name)
+		operation.steps.addSteps(steps, prefix+"maintenance: "+operation.name)
 	}
 	return nil
 }
 
-// maintenance returns harness.Target.Maintenance.
-func (s *system) maintenance() harness.Maintenance {
+// maintenance converts the steps of the file or of a role.
+func (s *system) maintenance(given maintenance) harness.Maintenance {
 	operation := func(name string, steps actions) func(context.Context, cluster.Cluster, cluster.Node) error {
 		if len(steps) == 0 {
 			return nil
@@ -49,19 +58,21 @@ func (s *system) maintenance() harness.Maintenance {
 		}
 	}
 	m := harness.Maintenance{
-		Snapshot: operation("snapshot", s.Maintenance.Snapshot),
-		Compact:  operation("compact", s.Maintenance.Compact),
-		Defrag:   operation("defrag", s.Maintenance.Defrag),
-		Admin:    operation("admin", s.Maintenance.Admin),
+		Snapshot: operation("snapshot", given.Snapshot),
+		Compact:  operation("compact", given.Compact),
+		Defrag:   operation("defrag", given.Defrag),
+		Admin:    operation("admin", given.Admin),
 	}
-	if len(s.Maintenance.Transfer) > 0 {
-		m.Transfer = s.transfer
+	if len(given.Transfer) > 0 {
+		m.Transfer = func(ctx context.Context, c cluster.Cluster, leader, successor cluster.Node) error {
+			return s.transfer(ctx, c, given.Transfer, leader, successor)
+		}
 	}
 	return m
 }
 
 // transfer is harness.Maintenance.Transfer. The successor's ID comes from the list of members, if there is one.
-func (s *system) transfer(ctx context.Context, c cluster.Cluster, leader, successor cluster.Node) error {
+func (s *system) transfer(ctx context.Context, c cluster.Cluster, steps actions, leader, successor cluster.Node) error {
 	q := s.question(c, leader)
 	q.Member = member{Node: successor, Ports: s.addresses()[successor]}
 	if s.Members != nil {
@@ -71,7 +82,7 @@ func (s *system) transfer(ctx context.Context, c cluster.Cluster, leader, succes
 		}
 		q.Member.ID = ids[successor]
 	}
-	return s.maintain(ctx, c, "transfer", s.Maintenance.Transfer, q)
+	return s.maintain(ctx, c, "transfer", steps, q)
 }
 
 // maintain runs the steps of an operation once each, and passes each step's answer to the next.

@@ -28,9 +28,10 @@ type role struct {
 	Health     *step  `json:"health,omitempty" jsonschema:"repeatable step that one of these nodes passes while it is up (default: it listens or, if it never had a port, runs)"`
 	Leader     *step  `json:"leader,omitempty" jsonschema:"step that asks one of these nodes whether it leads its role"`
 
-	Restart         word     `json:"restart,omitempty" jsonschema:"restart policy of these nodes: no, on-failure, on-failure:N or always; it allows exits while a service that they depend on is away"`
-	StopSignal      word     `json:"stop-signal,omitempty" jsonschema:"signal that stops these nodes gracefully, such as SIGINT (default: the image's, or SIGTERM)"`
-	StopGracePeriod duration `json:"stop-grace-period,omitempty" jsonschema:"how long these nodes may take to stop before they are killed, at most 10m (default: 10s)"`
+	Maintenance     maintenance `json:"maintenance,omitzero" jsonschema:"maintenance steps of these nodes, to which those faults then go, even if they are dependencies"`
+	Restart         word        `json:"restart,omitempty" jsonschema:"restart policy of these nodes: no, on-failure, on-failure:N or always; it allows exits while a service that they depend on is away"`
+	StopSignal      word        `json:"stop-signal,omitempty" jsonschema:"signal that stops these nodes gracefully, such as SIGINT (default: the image's, or SIGTERM)"`
+	StopGracePeriod duration    `json:"stop-grace-period,omitempty" jsonschema:"how long these nodes may take to stop before they are killed, at most 10m (default: 10s)"`
 
 	Program     []text          `json:"program,omitempty" jsonschema:"the role's own command"`
 	Go          text            `json:"go,omitempty" jsonschema:"the role's own Go main package"`
@@ -122,6 +123,7 @@ func (s *system) describe(r role) description.Role {
 		Restart: string(r.Restart), StopSignal: string(r.StopSignal), StopGracePeriod: time.Duration(r.StopGracePeriod),
 	}
 	d.Example, _ = s.exampleProgram(r) // validate reports the error.
+	d.Maintenance = s.maintenance(r.Maintenance)
 	if r.Port != s.Port {
 		d.Port = *r.Port
 	}

@@ -79,7 +79,7 @@ func Target(word string) (harness.Target, error) {
 	target.Probe, target.Sometimes = s.probe(), f.Logs.sometimes()
 	target.NoCASOfMissingKeys = f.CASMissingKeys != nil && !*f.CASMissingKeys
 	target.TombstoneLifetime = time.Duration(f.Tombstones)
-	target.Maintenance = s.maintenance()
+	target.Maintenance = s.maintenance(f.Maintenance)
 	if target.Faults = s.faults(); len(f.Prepare) > 0 {
 		target.Bootstrap = s.bootstrap
 	}

@@ -21,7 +21,7 @@ func (f *familyCoverage) coverMaintenance(family history.Family, nodes int64) {
 	successes := f.effects[history.Successes]
 	f.Detail = fmt.Sprintf("%d of %s succeeded", successes, plural.Count(nodes, "operation"))
 	if successes == 0 {
-		f.unreachable(f.Detail+" ("+f.injects[0].Detail+")", "Check the target's "+family.Name+" operation, or run it without overlapping faults.")
+		f.unreachable(f.Detail+" ("+f.injects[0].Detail+")", "Check the target's "+family.Name+" operation and, if only one role has it, define it in that role; or run it without overlapping faults.")
 	} else if changes, counted := f.effects[history.LeaderChanges]; counted {
 		f.Detail += ", " + plural.Count(changes, "leader change")
 		if changes == 0 {

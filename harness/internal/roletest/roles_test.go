@@ -162,3 +162,21 @@ func TestExaminationRestartsEveryRole(t *testing.T) {
 		}
 	}
 }
+
+func TestMaintenanceGoesToItsRole(t *testing.T) {
+	trial := newTrial(t, "", "compact,snapshot")
+	only := func(role string) func(context.Context, cluster.Cluster, cluster.Node) error {
+		return func(_ context.Context, c cluster.Cluster, node cluster.Node) error {
+			if c.Role(node) != role {
+				t.Errorf("an operation of %s went to %s", role, node)
+			}
+			return nil
+		}
+	}
+	trial.Target.Roles[0].Maintenance.Compact, trial.Target.Maintenance.Snapshot = only("db"), only("api")
+	recorded, _ := run(t, trial, checker.AsClaimed)
+	hit := xslices.Distinct(xslices.Map(injected(recorded), func(e history.Event) string { return e.Family + " " + e.Role }))
+	if slices.Sort(hit); !slices.Equal(hit, []string{"compact db", "snapshot api"}) {
+		t.Errorf("got the faults %q", hit)
+	}
+}
