@@ -12,3 +12,5 @@ func takeLease(string) *lease { return nil }
 func (*lease) awaitBreak(context.Context) bool { return false }
 
 func (*lease) release() {}
+
+func (*lease) replace(_, _ string) *lease { return nil }

@@ -34,12 +34,16 @@ func (r *Rotator) Start() (variable string) {
 	r.stop = concurrently.Start(context.Background(), func(ctx context.Context) {
 		defer func() { held.release() }()
 		for n := 1; n <= maxRotations && awaitUse(ctx, path, held); n++ {
-			if os.Rename(path, fmt.Sprintf("%s-%04d.jsonl", strings.TrimSuffix(path, ".jsonl"), n)) != nil {
-				return // the processes share the file
+			used := fmt.Sprintf("%s-%04d.jsonl", strings.TrimSuffix(path, ".jsonl"), n)
+			next := held.replace(path, used)
+			if next == nil {
+				if os.Rename(path, used) != nil {
+					return // the processes share the file
+				}
+				next = takeLease(path)
 			}
-			broken := held
-			held = takeLease(path)
-			broken.release()
+			held.release()
+			held = next
 		}
 	})
 	return r.File.Variable()

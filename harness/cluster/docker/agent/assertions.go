@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"syscall"
@@ -36,6 +37,21 @@ func AssertionsEnv(container string) []string {
 
 func assertionsFile(container string) logs.AntithesisFile {
 	return logs.AntithesisFile(path.Join(AssertionsDir, container, "local.jsonl"))
+}
+
+// rotateOwnAssertions gives a command its own files. Unlike the collector, this process shares the command's PID namespace,
+// so it can separate children that start together. It returns nil if the container's assertions are not collected.
+func rotateOwnAssertions(cmd *exec.Cmd) *logs.Rotator {
+	dir := path.Dir(os.Getenv(logs.AntithesisVariable))
+	if path.Dir(dir) != AssertionsDir {
+		return nil
+	}
+	name := path.Join(dir, fmt.Sprintf("run-%d-%d.jsonl", time.Now().UnixNano(), os.Getpid()))
+	rotator := &logs.Rotator{File: logs.AntithesisFile(name)}
+	if variable := rotator.Start(); os.Chmod(name, 0o666) == nil { // The command may change its user.
+		cmd.Env = append(os.Environ(), variable)
+	}
+	return rotator
 }
 
 func collectAssertions(containers []string) error {

@@ -27,7 +27,9 @@ func runDriver(args []string) error {
 	}
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = os.Stdout, os.Stdout, &syscall.SysProcAttr{Setpgid: true} // Two pipes would mix their lines.
+	assertions := rotateOwnAssertions(cmd)
 	if err := cmd.Start(); err != nil {
+		assertions.Close()
 		fmt.Fprintln(os.Stderr, err)
 		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
 			os.Exit(notFound)
@@ -41,6 +43,7 @@ func runDriver(args []string) error {
 	}()
 	err := cmd.Wait()
 	kill()
+	assertions.Close()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 			os.Exit(signaled + int(status.Signal()))
