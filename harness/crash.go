@@ -46,6 +46,10 @@ func newWatch(t *Trial, g *guard.Guard, logs logwatch.Dir) *watch {
 
 // exited is a cluster.Spec's Exited.
 func (w *watch) exited(node cluster.Node, status string) {
+	if w.trial.hasFinishedDriving(node, status) {
+		w.supervisor.Abandon(node)
+		return
+	}
 	if w.members.MayExit(node) {
 		w.supervisor.Abandon(node)
 		w.trial.tell("%s exited while it was not a cluster member: %s", node, status)
@@ -92,7 +96,7 @@ func (w *watch) crashed(node cluster.Node, status string) {
 	}
 	event := history.Event{Type: history.Crash, Nodes: []string{node}, Role: w.trial.layout.Roles[node], Detail: status, Reason: w.trial.secrets.Mask(strings.Join(told, "\n"))}
 	w.supervise(&event)
-	if layout := w.trial.layout; layout.IsDependency(node) && !mayBeAllowed(event) {
+	if layout := w.trial.layout; layout.IsDependency(node) && !layout.IsDriver(node) && !mayBeAllowed(event) {
 		last := w.trial.secrets.Mask(strings.Join(append([]string{status}, told...), " | "))
 		w.lost(node, fmt.Sprintf("exited by itself (%s); its role %s is a dependency, so that says nothing about the system under test", last, layout.Roles[node]))
 		return

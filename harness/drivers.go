@@ -39,6 +39,11 @@ func (t *Trial) driven() history.Driven {
 // hasClients reports whether the workload has operations besides the runs of drivers.
 func (t *Trial) hasClients() bool { return t.driven() != history.DrivenAlone }
 
+// hasFinishedDriving reports whether a node's exit is the regular end of its load.
+func (t *Trial) hasFinishedDriving(node cluster.Node, status string) bool {
+	return t.layout.IsDriver(node) && status == commands.Exit(0).Error()
+}
+
 // validateDrivers refuses what a trial without clients cannot do.
 func (t *Trial) validateDrivers() error {
 	switch {

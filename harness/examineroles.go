@@ -19,7 +19,7 @@ const gracefulStop = 10 * time.Second
 func (e *examiner) restartOtherRoles(ctx context.Context) error {
 	for i, role := range e.Target.Roles {
 		stage := e.layout.stages[i]
-		if len(stage.nodes) == 0 || slices.Contains(stage.nodes, e.Killed) {
+		if len(stage.nodes) == 0 || role.Driver || slices.Contains(stage.nodes, e.Killed) {
 			continue
 		}
 		node := stage.nodes[0]

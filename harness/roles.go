@@ -30,6 +30,9 @@ type Role struct {
 	// Dependency means that the nodes are not under test, as a database behind the system's servers is not. Unless a fault
 	// names them, they are only cut off, slowed, paused and stopped gracefully. If one exits, the trial ends with an error.
 	Dependency bool
+	// Driver marks a dependency whose nodes send the load. Unless a fault names them, only their links are hit. They may
+	// exit with status 0, and any other exit makes the trial inconclusive.
+	Driver bool
 	// Port, if not 0, replaces Services.Port for these nodes. The process world has no fixed ports.
 	Port int
 	// Ready, if not nil, returns nil once the nodes of this role, and of the roles before
@@ -76,6 +79,9 @@ func (t Target) layOut(count int) (all layout, err error) {
 	all.serving = xslices.Filter(left, all.Serves)
 	for _, role := range t.Roles {
 		nodes := all.With(role.Name, left)
+		if role.Dependency && role.Driver {
+			all.Drivers = append(all.Drivers, role.Name)
+		}
 		all.stages = append(all.stages, stage{nodes, "the Ready function of role " + role.Name, role.ready(nodes, t.Ports)})
 	}
 	all.stages = append(all.stages, stage{nil, whole, t.Ready})
@@ -133,7 +139,7 @@ func (t *Trial) canLimitTo(port string) error {
 // ready returns the readiness check of the role's nodes, whose errors name the role, or nil.
 func (r Role) ready(nodes []cluster.Node, ports []string) func(context.Context, cluster.Cluster) error {
 	check := r.Ready
-	if check == nil && r.Dependency {
+	if check == nil && r.Dependency && !r.Driver {
 		check = func(ctx context.Context, c cluster.Cluster) error {
 			return concurrently.Each(nodes, func(node cluster.Node) error {
 				if !listening.OnAny(ctx, c, node, ports) {

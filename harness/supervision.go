@@ -23,7 +23,7 @@ func (t *Trial) needsOf(node cluster.Node) []cluster.Node {
 		// The services of a Compose file say what they wait for. Roles say that by their order.
 		startsEarlier := i < slices.Index(nodes, node) && len(t.Target.Services.Names) == 0
 		isStore := t.layout.IsDependency(other) && !t.layout.IsDependency(node)
-		if (startsEarlier || isStore) && !t.layout.Together(node, other) {
+		if (startsEarlier || isStore || t.layout.IsDriver(node)) && !t.layout.Together(node, other) {
 			found = append(found, other)
 		}
 	}

@@ -359,7 +359,7 @@ func (p *player) sweep(ctx context.Context) error {
 	}
 	err = join(err, each(ctx, nodes, func(ctx context.Context, node cluster.Node) error {
 		before := p.stage.Cluster.State(node)
-		if before == cluster.Running {
+		if finished := before == cluster.Exited && p.topology.IsDriver(node); before == cluster.Running || finished {
 			return nil
 		}
 		if err := runNode(ctx, p.stage.Cluster, node); err != nil {

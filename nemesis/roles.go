@@ -137,6 +137,9 @@ func (l *roleLayout) placeInGroups(c card, wholeFamily bool, nodes []cluster.Nod
 
 // inGroup returns the card that a group gets, if any. A dependency is stopped gracefully instead of killed.
 func (c card) inGroup(g topology.Group) (card, bool) {
+	if g.Driver {
+		return c, c.family.On == history.OnLinks && c.sparesData()
+	}
 	if g.Dependency && c.family == &kill && c.processes == "" {
 		c.family = &stop
 	}
@@ -151,10 +154,13 @@ func (i injection) sparesData() bool {
 
 // spareDependencies removes the dependencies from the victims, unless the fault suits them or names them.
 func (f *fault) spareDependencies(t topology.Topology) error {
-	if f.sparesData() || f.role != "" || f.shape.members != nil || f.family.On == history.OnLinks || len(f.hit.Nodes) == 0 {
+	if f.role != "" || f.shape.members != nil || f.family.On == history.OnLinks || len(f.hit.Nodes) == 0 {
 		return nil
 	}
 	tested := t.Tested(f.hit.Nodes)
+	if f.sparesData() {
+		tested = slices.DeleteFunc(slices.Clone(f.hit.Nodes), t.IsDriver)
+	}
 	if len(tested) == 0 {
 		return fmt.Errorf("%s is a dependency", f.hit.Nodes[0])
 	}

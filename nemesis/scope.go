@@ -30,7 +30,8 @@ func layoutOf(ctx context.Context, stage harness.Stage) *roleLayout {
 	if t.Roles == nil {
 		return nil
 	}
-	layout := &roleLayout{Topology: t, declared: stage.Roles, spares: stage.Spares, leaderless: stage.Leader == nil}
+	// The servers of a suite may elect a leader that nobody can ask for.
+	layout := &roleLayout{Topology: t, declared: stage.Roles, spares: stage.Spares, leaderless: stage.Leader == nil && len(t.Drivers) == 0}
 	if stage.Leaders != nil && len(t.Groups(stage.Cluster.Nodes())) > 1 {
 		ctx, cancel := context.WithTimeout(ctx, max(leaderBound, stage.LeaderTimeout))
 		defer cancel()
@@ -51,6 +52,9 @@ func topologyOf(stage harness.Stage) (t topology.Topology) {
 	for _, role := range stage.Roles {
 		if role.Serves {
 			t.Serving = append(t.Serving, role.Name)
+		}
+		if role.Dependency && role.Driver {
+			t.Drivers = append(t.Drivers, role.Name)
 		}
 		if role.Dependency {
 			t.Dependencies = append(t.Dependencies, role.Name)

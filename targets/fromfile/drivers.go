@@ -28,7 +28,8 @@ type driverSection struct {
 	Check      *checkDriver `json:"check,omitempty" jsonschema:"command that runs once, after recovery; its failure is a violation"`
 	Image      string       `json:"image,omitempty" jsonschema:"container image in which the commands run; it needs sleep (default: they run on this machine)"`
 	Service    string       `json:"service,omitempty" jsonschema:"Compose service in which the commands run; it must keep running, and cannot be a node"`
-	Antithesis bool         `json:"antithesis,omitempty" jsonschema:"whether to run the Antithesis test commands in the containers, in place of load and check"`
+	Antithesis bool         `json:"antithesis,omitempty" jsonschema:"whether to run the Antithesis test commands or entry points of the containers, in place of load and check"`
+	Role       string       `json:"role,omitempty" jsonschema:"role, a dependency, whose nodes run the workload of an Antithesis suite; faults hit only their links"`
 	Timeout    duration     `json:"timeout,omitempty" jsonschema:"time limit of each run that has none of its own (default: 1m for a load, 2m for a check, 5m for an Antithesis command)"`
 }
 
@@ -92,6 +93,10 @@ func (f *file) validateDriverPlace() error {
 	switch {
 	case d.Antithesis && (len(d.commands()) > 0 || d.container() != ""):
 		return errors.New("antithesis cannot be combined with load, check, image or service")
+	case d.Role != "" && !d.Antithesis:
+		return errors.New("role: this key requires antithesis")
+	case d.Role != "" && !slices.ContainsFunc(f.Roles, func(r role) bool { return r.Name == d.Role && r.Dependency }):
+		return fmt.Errorf(`role: %q is not a role with "dependency: true"`, d.Role)
 	case d.Image != "" && d.Service != "":
 		return errors.New("image cannot be combined with service")
 	case d.Service != "" && f.project == nil:
@@ -171,8 +176,11 @@ func (s *system) withDrivers(target harness.Target) (harness.Target, error) {
 	}
 	target.Services.Commands = d.Antithesis || d.container() != ""
 	if d.Antithesis {
-		suite := antithesis.Suite{Services: target.Services, Timeout: cmp.Or(time.Duration(d.Timeout), antithesis.DefaultTimeout)}
+		suite := antithesis.Suite{Services: target.Services, Role: d.Role, Timeout: cmp.Or(time.Duration(d.Timeout), antithesis.DefaultTimeout)}
 		target.Drivers = suite.Plan
+		for i, r := range target.Roles {
+			target.Roles[i].Driver = d.Role != "" && r.Name == d.Role
+		}
 		target.Ready = afterSetup(suite, target.Ready, s.hasClient() || s.Ready != inquiry{})
 		return target, nil
 	}

@@ -27,6 +27,8 @@ func TestInvalidDrivers(t *testing.T) {
 		"{load: {run: [a], checks-itself: true, parallel: 65}}": "want 1 to 64",
 		"{load: {run: [a]}, antithesis: true}":                  "cannot be combined",
 		"{load: {run: [a]}, service: b}":                        "requires compose",
+		"{antithesis: true, role: a}":                           "is not a role with",
+		"{load: {run: [a]}, role: a}":                           "requires antithesis",
 		"{antithesis: true}":                                    "only if the nodes do",
 	} {
 		if _, err := Target(write(t, "name: x\nprogram: [a]\ndrivers: "+keys)); err == nil || !strings.Contains(err.Error(), want) {

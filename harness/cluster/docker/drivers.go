@@ -103,7 +103,7 @@ func (c *containers) Executables(ctx context.Context, name, dir string) ([]strin
 	var names strings.Builder
 	if err := c.runRole(ctx, c.containerOf(name), &names, agent.ExecutablesRole, dir); err != nil {
 		inspected, unknown := c.engine.api.ContainerInspect(ctx, c.containerOf(name), client.ContainerInspectOptions{})
-		if unknown != nil || inspected.Container.State.Running || c.nodes[name] != nil {
+		if unknown != nil || inspected.Container.State.Running {
 			return nil, err
 		}
 	}

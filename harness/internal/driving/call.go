@@ -157,7 +157,7 @@ func isInterruption(err error) bool {
 // conclude sets the outcome of a run that has ended with err, and has printed the text.
 func (r *Runner) conclude(run *driverrun.Run, d *drivers.Driver, err error, text string) {
 	run.Interrupted = isInterruption(err)
-	unknown := run.Interrupted || errors.Is(err, errTimedOut) && !d.MustEnd || errors.As(err, new(unreadHistory))
+	unknown := run.Interrupted || errors.Is(err, errTimedOut) && !d.MustEnd || errors.As(err, new(unreadHistory)) || errors.As(err, new(drivers.Undecided))
 	if run.Interrupted || run.Recorded {
 		run.Operation.Output = history.JSON(run.Output)
 	}

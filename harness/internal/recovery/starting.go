@@ -136,7 +136,7 @@ func (n *Nodes) mustServe(node cluster.Node) bool {
 	return n.runs(node) && !n.Load.Situation.Damaged(node) && !n.Load.Members.MayExit(node)
 }
 
-// stopped returns the members that do not run.
+// stopped returns the members that should run, and do not.
 func (n *Nodes) stopped() []cluster.Node {
-	return slices.DeleteFunc(slices.Clone(n.Load.Members.Nodes()), n.runs)
+	return slices.DeleteFunc(slices.Clone(n.Load.Members.Nodes()), func(node cluster.Node) bool { return n.runs(node) || n.Topology.IsDriver(node) })
 }

@@ -34,6 +34,7 @@ const DefaultTimeout = 5 * time.Minute
 type Suite struct {
 	Services cluster.Services
 	Timeout  time.Duration
+	Role     string // of the nodes that run the workload, if any
 }
 
 // containers returns the names of the nodes and companions.
@@ -45,32 +46,41 @@ var setupComplete = regexp.MustCompile(`"antithesis_setup"\s*:\s*\{(?s:.*?)"stat
 
 // Ready returns nil once a container has said that the set-up is complete.
 func (s Suite) Ready(ctx context.Context, c cluster.Cluster) error {
+	complete, err := hasReported(ctx, c, s.containers(c), setupComplete.Match)
+	if err == nil && !complete {
+		return errors.New("no container has reported that the set-up is complete (antithesis_setup)")
+	}
+	return err
+}
+
+// hasReported reports whether the SDK in one of the containers has written a line that matches.
+func hasReported(ctx context.Context, c cluster.Cluster, containers []string, matches func([]byte) bool) (bool, error) {
 	host, err := commands.HostOf(c)
 	if err != nil {
-		return err
+		return false, err
 	}
 	env := runenv.Of(c)
 	if env == nil {
-		return errors.New("an Antithesis suite needs a trial")
+		return false, errors.New("an Antithesis suite needs a trial")
 	}
 	if err := host.CollectAssertions(ctx); err != nil {
-		return err
+		return false, err
 	}
-	for _, name := range s.containers(c) {
+	for _, name := range containers {
 		for _, file := range logs.AntithesisFiles(filepath.Join(env.Logs, name)) {
 			output, err := os.ReadFile(file)
 			if err != nil {
-				return err
+				return false, err
 			}
-			if slices.ContainsFunc(bytes.Split(output, []byte("\n")), setupComplete.Match) {
-				return nil
+			if slices.ContainsFunc(bytes.Split(output, []byte("\n")), matches) {
+				return true, nil
 			}
 		}
 	}
-	return errors.New("no container has reported that the set-up is complete (antithesis_setup)")
+	return false, nil
 }
 
-// Plan is a [drivers.Source]. It chooses one template, and a way to run that.
+// Plan is a [drivers.Source]. It chooses one template, and a way to run that. Without any, the entry points are the workload.
 func (s Suite) Plan(ctx context.Context, c cluster.Cluster, random *rand.Rand) (drivers.Plan, error) {
 	host, err := commands.HostOf(c)
 	if err != nil {
@@ -86,7 +96,10 @@ func (s Suite) Plan(ctx context.Context, c cluster.Cluster, random *rand.Rand) (
 			all.add(file, s.driver(host, container, file, slices.Contains(c.Nodes(), container)))
 		}
 	}
-	plan, err := all.plan(random)
+	plan := s.entryPointPlan(c)
+	if len(all) > 0 {
+		plan, err = all.plan(random)
+	}
 	plan.Health = map[cluster.Node]func(context.Context) error{}
 	for _, node := range c.Nodes() {
 		if check := s.Services.Checks[node].Command; len(check) > 0 {

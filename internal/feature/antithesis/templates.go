@@ -48,7 +48,7 @@ func (all templates) add(file string, d drivers.Driver) {
 	all[name][k] = append(all[name][k], d)
 }
 
-// plan chooses what one trial runs.
+// plan chooses what one trial runs. There must be a template.
 func (all templates) plan(random *rand.Rand) (plan drivers.Plan, err error) {
 	var usable []template
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -60,9 +60,6 @@ func (all templates) plan(random *rand.Rand) (plan drivers.Plan, err error) {
 		for _, k := range kinds {
 			plan.Expected = append(plan.Expected, xslices.Map(t[k], func(d drivers.Driver) string { return d.Name })...)
 		}
-	}
-	if len(usable) == 0 {
-		return plan, fmt.Errorf("no container has an executable test command, such as %s/main/%sload", Dir, parallel)
 	}
 	plan.Expected = xslices.Distinct(plan.Expected)
 

@@ -53,7 +53,7 @@ func TestPlansUseOneTemplateAndEveryCommand(t *testing.T) {
 }
 
 func TestSuitesThatCannotRun(t *testing.T) {
-	for files, want := range map[string]string{"a/helper_1": "no container has", "a/first_1 a/finally_1": "neither a driver nor"} {
+	for files, want := range map[string]string{"a/first_1 a/finally_1": "neither a driver nor"} {
 		if _, err := templatesOf(files).plan(rand.New(rand.NewPCG(1, 0))); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", files, err, want)
 		}

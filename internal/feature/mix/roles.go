@@ -133,5 +133,5 @@ func testedNodes(target harness.Target, size int) []cluster.Node {
 
 // mayElect reports whether a role may have a leader: the target names one, or a role under test is behind the servers.
 func (m *Mix) mayElect() bool {
-	return m.knowsLeader() || programs.Groups(m.target) > 1+xslices.Count(m.target.Roles, func(r harness.Role) bool { return r.Dependency })
+	return m.knowsLeader() || programs.Groups(m.target) > 1+xslices.Count(m.target.Roles, func(r harness.Role) bool { return r.Dependency && !r.Driver })
 }

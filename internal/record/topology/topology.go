@@ -22,6 +22,8 @@ type Group struct {
 	Nodes []string
 	// Serves means that clients connect to the nodes, and Dependency that the nodes are not under test.
 	Serves, Dependency bool
+	// Driver marks a dependency that sends the load.
+	Driver bool
 }
 
 // A Topology describes the nodes of a system, including those that may join later. The zero value has no roles.
@@ -30,10 +32,17 @@ type Topology struct {
 	Roles map[string]string
 	// Serving and Dependencies name roles. If Serving is empty, all roles but the dependencies serve.
 	Serving, Dependencies []string
+	// Drivers names the dependencies that send the load. A stored run does not record that.
+	Drivers []string
 }
 
 // Of returns the topology of a run.
-func Of(m history.Manifest) Topology { return Topology{m.Roles, m.ServingRoles, m.DependencyRoles} }
+func Of(m history.Manifest) Topology {
+	return Topology{Roles: m.Roles, Serving: m.ServingRoles, Dependencies: m.DependencyRoles}
+}
+
+// IsDriver reports whether the node sends the load.
+func (t Topology) IsDriver(node string) bool { return slices.Contains(t.Drivers, t.Roles[node]) }
 
 // IsDependency reports whether the node is not under test.
 func (t Topology) IsDependency(node string) bool {
@@ -82,7 +91,7 @@ func (t Topology) Groups(nodes []string) (groups []Group) {
 // GroupOf returns the group of a node among the given ones.
 func (t Topology) GroupOf(node string, nodes []string) Group {
 	peers := xslices.Filter(nodes, func(other string) bool { return t.Together(node, other) })
-	return Group{t.RoleOf(peers), peers, t.Serves(node), t.IsDependency(node)}
+	return Group{t.RoleOf(peers), peers, t.Serves(node), t.IsDependency(node), t.IsDriver(node)}
 }
 
 // Needs returns how many of the group's nodes a system needs if it claims to be available with a majority. Nothing is

@@ -50,7 +50,7 @@ type Plan struct {
 // A Driver is a command or a function.
 type Driver struct {
 	Name string
-	// Run must end with its context. Its error is the driver's failure, unless it is [NotStarted] or [Interrupted].
+	// Run must end with its context. Its error is the driver's failure, unless it is [NotStarted], [Interrupted] or [Undecided].
 	Run func(context.Context, Call) error
 	// Timeout limits a run.
 	Timeout time.Duration
@@ -113,6 +113,11 @@ type Interrupted struct{ Err error }
 func (e Interrupted) Error() string { return "a fault ended it: " + e.Err.Error() }
 
 func (e Interrupted) Unwrap() error { return e.Err }
+
+// Undecided is the error of a check that has nothing to go by.
+type Undecided string
+
+func (e Undecided) Error() string { return string(e) }
 
 // ExitCode returns the status with which a command has exited, or -1.
 func ExitCode(err error) int {

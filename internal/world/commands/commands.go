@@ -23,7 +23,7 @@ type Host interface {
 	// been started, its error has a method ExitCode.
 	RunIn(ctx context.Context, container string, command Command, output io.Writer) error
 	// Executables returns the paths of the executable files in the subdirectories of dir, relative to that and sorted. It
-	// returns none for a companion that has ended.
+	// returns none for a container that has ended.
 	Executables(ctx context.Context, container, dir string) ([]string, error)
 	// CollectAssertions brings each container's logs.AntithesisFiles up to date.
 	CollectAssertions(context.Context) error
