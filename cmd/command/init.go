@@ -37,8 +37,9 @@ deterministic simulation once you have filled in its arguments.
 With --image, the Go test runs a cluster of that container image under partitions and
 clock faults, and then compares two configurations. Edit it before you run it.
 
-Given a Compose file (.yaml or .yml), it only creates faulttest.yaml beside it, with a
-guess at the nodes, their client ports, their data directories and the client.`,
+Given a Compose file (.yaml or .yml), it only creates faulttest.yaml beside it, and
+prints which services it takes for the server, its workers, its dependencies and jobs.
+That file does not run until each <REPLACE> in it has been edited.`,
 		Example: c.example("  NAME init\n  NAME init --claim asynchronous-primary\n  NAME init --go\n  NAME init --go test/faults\n  NAME init --image example/store:1\n  NAME init compose.yaml"),
 		Args:    operands(0, 1, "at most one directory or Compose file"),
 		RunE: func(command *cobra.Command, args []string) (err error) {

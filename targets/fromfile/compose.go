@@ -15,18 +15,13 @@ import (
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 
-const schemaURL = "https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json"
-
 // Propose returns the text of a target file that belongs in the same directory as a Compose file.
 // It guesses the nodes, their client ports and data directories, and the client; the parts that the user
 // must write are marked REPLACE. The notes say what a trial would ignore or reject. It needs no
 // container engine.
 func Propose(path string) (target []byte, notes []string, err error) {
-	keys, notes, err := compose.Propose(path)
-	if err != nil {
-		return nil, nil, err
-	}
-	return fmt.Appendf(nil, "# yaml-language-server: $schema=%s\n# All keys: %s\n%s", schemaURL, reference, keys), notes, nil
+	proposal, err := compose.Propose(path)
+	return proposal.Text, proposal.Notes, err
 }
 
 type composeProject = compose.Project

@@ -165,7 +165,7 @@ func readChosen(path, options string) (*file, error) {
 		err = errors.New("a target file must contain a single YAML document; remove everything from the separating --- onward")
 	}
 	if err == nil {
-		err = yamlfile.RefuseEmptyEntries(content)
+		err = cmp.Or(yamlfile.RefuseEmptyEntries(content), f.refusePlaceholders(content))
 	}
 	if err == nil {
 		f.path, err = filepath.Abs(path)

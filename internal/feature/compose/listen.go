@@ -31,28 +31,41 @@ type namedPort struct {
 	port     int
 }
 
-var portSetting = regexp.MustCompile(`(?:^|\s)--?port[ =](\d+)\b`)
+var (
+	portSetting = regexp.MustCompile(`(?:^|\s)--?port[ =](\d+)\b`)
+	// ownAddress finds a port in a command, a health check or a Dockerfile.
+	ownAddress = regexp.MustCompile(`(?:(?:0\.0\.0\.0|localhost|127\.0\.0\.1|[\s=]):|EXPOSE\s+)(\d+)\b`)
+)
 
-// likelyPort returns the client port of a service, or 0 to use the one that its image exposes. The
-// note is not empty if the environment suggests another port.
-func likelyPort(project *types.Project, service types.ServiceConfig) (port int, note string) {
+// likelyPort returns the client port of a service, or 0 to use the one that its image exposes. Dialed are the
+// ports that other services name. The note is not empty if the environment suggests another port.
+func likelyPort(project *types.Project, c *candidate, dialed []int) (port int, note string) {
+	service := c.ServiceConfig
 	if match := portSetting.FindStringSubmatch(commandOf(service)); match != nil && portNumber(service, match[1]) != 0 {
 		return portNumber(service, match[1]), ""
 	}
 	listed, named := listedPorts(service), environmentPorts(project, service)
-	var usual, set []int
-	if system := systemOf(service); system != nil {
-		usual = []int{system.port}
+	var usual, set, plain, mentioned []int
+	if c.store != nil {
+		usual = []int{c.store.port}
 	}
 	for _, n := range named {
 		set = append(set, n.port)
+		// A variable such as APP_SANDBOX_ADDR is about one feature of the server.
+		if c.store != nil || strings.Count(n.variable, "_") < 2 || hasWord(n.variable, "http", "server", "api", "client", "listen") {
+			plain = append(plain, n.port)
+		}
+	}
+	texts := slices.Concat([]string{commandOf(service)}, valueOf(service.HealthCheck).Test, []string{buildStage(service.Build)})
+	for _, match := range ownAddress.FindAllStringSubmatch(strings.Join(texts, " "), -1) {
+		mentioned = append(mentioned, portNumber(service, match[1]))
 	}
 	// Two sources that agree come before any one source.
-	candidates := slices.Concat(common(usual, set), common(set, listed), common(usual, listed))
+	candidates := slices.Concat(common(usual, set), common(listed, plain), common(usual, listed), common(usual, dialed), common(listed, dialed))
 	if len(usual) > 0 {
 		candidates = append(candidates, set...)
 	}
-	candidates = slices.Concat(candidates, listed, set, usual, []int{0})
+	candidates = slices.Concat(candidates, listed, set, usual, dialed, mentioned, []int{0})
 	port = candidates[0]
 	if slices.Contains(common(usual, set), port) {
 		return port, ""
@@ -64,8 +77,8 @@ func likelyPort(project *types.Project, service types.ServiceConfig) (port int, 
 	return port, note
 }
 
-func common(a, b []int) []int {
-	return slices.DeleteFunc(slices.Clone(a), func(port int) bool { return !slices.Contains(b, port) })
+func common[T comparable](a, b []T) []T {
+	return slices.DeleteFunc(slices.Clone(a), func(item T) bool { return !slices.Contains(b, item) })
 }
 
 // environmentPorts returns the ports on which a service's environment may tell it to serve clients.
@@ -108,7 +121,7 @@ func isAboutAnother(project *types.Project, service types.ServiceConfig, variabl
 	prefix, isPort := strings.CutSuffix(variable, "PORT")
 	host := valueOf(service.Environment[prefix+"HOST"])
 	_, isService := project.Services[host]
-	return isPort && isService && host != service.Name
+	return isPort && isService && host != service.Name || own == nil && hasWord(variable, "db", "database", "pgport", "mail", "email")
 }
 
 // ownPorts returns the ports in a list of addresses or URLs. It leaves out those of other hosts,

@@ -16,43 +16,73 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
-// Propose returns the keys of a target file for the Compose file, and notes on what a trial would ignore or reject.
-func Propose(compose string) (target []byte, notes []string, err error) {
+// placeholder stands for a value that the user must supply. Package fromfile refuses a file that still has one.
+const placeholder = "<REPLACE>"
+
+const header = `# yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
+# All keys: https://github.com/rashomon-io/rashomon/blob/main/docs/reference/target-file.md
+`
+
+// A Proposal is a target file for a Compose file.
+type Proposal struct {
+	Text  []byte
+	Roles string   // a table of what each service is in the test
+	Notes []string // on doubtful guesses, and on what a trial would ignore or reject
+	Suite bool     // whether it runs an Antithesis suite
+}
+
+// Propose guesses how to test the services of a Compose file.
+func Propose(compose string) (_ Proposal, err error) {
 	if compose, err = filepath.Abs(compose); err != nil {
-		return nil, nil, err
+		return Proposal{}, err
 	}
 	from, err := load(compose)
 	if err != nil {
-		return nil, nil, err
+		return Proposal{}, err
 	}
 	source, err := os.ReadFile(compose)
 	if err != nil {
-		return nil, nil, err
+		return Proposal{}, err
 	}
 	if len(from.Services) == 0 {
-		return nil, nil, fmt.Errorf("%s defines no services, or only services with profiles that are not enabled", compose)
+		return Proposal{}, fmt.Errorf("%s defines no services, or only services with profiles that are not enabled", compose)
 	}
-	if testers := suiteServices(from, compose); len(testers) > 0 && len(suiteNodes(from, testers)) > 0 {
-		c := Config{File: filepath.Base(compose), Nodes: suiteNodes(from, testers), Serves: func(int) bool { return false }}
-		p := newProject(from, c)
-		return p.suiteProposal(c), p.proposalNotes(compose), nil
+	all := candidatesOf(from)
+	roles, notes := suiteRoles(from, all)
+	suite := roles != nil
+	if !suite {
+		roles = classify(all)
 	}
-	nodes := likelyNodes(from)
-	name := cmp.Or(imageName(nodes[0]), nodes[0].Name)
-	if system := systemOf(nodes[0]); system != nil {
-		name = system.words[max(0, slices.IndexFunc(system.words, func(word string) bool { return hasWord(name, word) }))]
+	roles = inStartOrder(roles)
+	nodes, servers := nodesOf(roles), nodesOf(roles, asServer)
+	if len(nodes) > cluster.MaxNodes {
+		return Proposal{}, fmt.Errorf("%s has %d services to test, but the limit is %d; give some a profile to omit them", compose, len(nodes), cluster.MaxNodes)
 	}
-	nodes, backs := frontsLast(from, nodes)
-	c := Config{File: filepath.Base(compose), Serves: func(index int) bool { return index >= backs }}
+	c := Config{File: filepath.Base(compose), Serves: func(i int) bool { return !suite && slices.Contains(servers, nodes[i]) }}
 	for _, node := range nodes {
-		port, doubt := likelyPort(from, node)
-		c.Nodes = append(c.Nodes, strings.TrimSuffix(fmt.Sprintf("%s:%d", node.Name, port), ":0"))
-		if doubt != "" {
-			notes = append(notes, doubt)
+		entry := node.Name
+		if !suite && node.port != 0 {
+			entry += ":" + strconv.Itoa(node.port)
 		}
+		if !suite && node.doubt != "" {
+			notes = append(notes, node.doubt)
+		}
+		c.Nodes = append(c.Nodes, entry)
 	}
 	p := newProject(from, c)
-	return p.proposal(name, c, nodes, backs, string(source)), append(notes, p.proposalNotes(compose)...), nil
+	text, table := header+p.nodeKeys(c, roles), roleTable(roles, all)
+	if suite {
+		text += suiteKeys(roles)
+	} else {
+		text += p.dataKey(nodesOf(roles, asServer, asWorker)) + clientKey(servers[len(servers)-1], string(source))
+	}
+	if !suite && servers[0].store != nil {
+		table += fmt.Sprintf("\n\nNo service looks like a server of your own, so this tests %s itself.", servers[0].systemName())
+	}
+	if omitted := from.DisabledServiceNames(); len(omitted) > 0 {
+		table += "\n\nThese services run only if COMPOSE_PROFILES enables them: " + strings.Join(omitted, ", ")
+	}
+	return Proposal{[]byte(text), table, append(notes, p.proposalNotes(compose)...), suite}, nil
 }
 
 // proposalNotes says what a trial would ignore or reject in the Compose file.
@@ -64,124 +94,52 @@ func (p *Project) proposalNotes(compose string) []string {
 	return notes
 }
 
-// writeNodes writes the keys name, compose and nodes, the last with a comment.
-func (p *Project) writeNodes(b *strings.Builder, name string, c Config, comment string) {
-	fmt.Fprintf(b, "name: %q\ncompose: %q\n\n# %s\n", name, c.File, comment)
+// nodeKeys returns the keys name, compose, nodes and roles.
+func (p *Project) nodeKeys(c Config, roles []proposedRole) string {
+	var b strings.Builder
+	server := nodesOf(roles, asServer)[0]
+	fmt.Fprintf(&b, "name: %q\ncompose: %q\n\n", cmp.Or(strings.Trim(server.systemName(), "-_."), server.Name), c.File)
+	b.WriteString("# The services that faults affect, as SERVICE or SERVICE:CLIENT_PORT. By default, clients use the image's only port.\n")
 	if len(p.Companions) > 0 {
-		fmt.Fprintf(b, "# These services run without faults: %s\n", strings.Join(slices.Sorted(maps.Keys(p.Companions)), ", "))
+		fmt.Fprintf(&b, "# These services run without faults: %s\n", strings.Join(slices.Sorted(maps.Keys(p.Companions)), ", "))
 	}
-	fmt.Fprintf(b, "nodes: %s\n", quotedList(c.Nodes))
+	fmt.Fprintf(&b, "nodes: %s\n", quotedList(c.Nodes))
+	if len(roles) > 1 {
+		b.WriteString("\n# Each role takes the next nodes of that list. They start in this order.\nroles:\n")
+		for _, r := range roles {
+			fmt.Fprintf(&b, "  - {name: %q, count: %d%s}\n", r.name, len(r.nodes), r.purpose.keys)
+		}
+	}
+	return b.String()
 }
 
-func (p *Project) proposal(name string, c Config, nodes []types.ServiceConfig, backs int, source string) []byte {
-	var b strings.Builder
-	p.writeNodes(&b, name, c, "The services that faults affect, as SERVICE:CLIENT_PORT. Without a port, the image must expose exactly one.")
-	if backs > 0 {
-		fmt.Fprintf(&b, "roles: [{name: back, count: %d}, {name: front, serves: true}] # Clients use only the front nodes.\n", backs)
-	}
+func (p *Project) dataKey(nodes []*candidate) string {
 	if data := p.likelyData(nodes); len(data) > 0 {
-		fmt.Fprintf(&b, "\n# The directories that disk faults affect.\ndata: %s\n", quotedList(data))
-	} else {
-		b.WriteString("\n# Disk faults affect /data and the image's volumes. To choose other directories:\n# data: [/var/lib/mystore]\n")
+		return fmt.Sprintf("\n# The directories that disk faults affect.\ndata: %s\n", quotedList(data))
 	}
-	front := nodes[len(nodes)-1]
-	if system := systemOf(front); system != nil && system.client != nil {
-		b.WriteString("\n" + system.client(credentials{front, source}))
-	} else {
-		b.WriteString(`
+	return "\n# Disk faults affect /data and the image's volumes. To choose other directories:\n# data: [/var/lib/mystore]\n"
+}
+
+func clientKey(server *candidate, source string) string {
+	if server.store != nil && server.store.client != nil {
+		return "\n" + server.store.client(credentials{server.ServiceConfig, source})
+	}
+	return fmt.Sprintf(`
 # REPLACE: how to read and write an integer. A step can use http, redis, sql or run. For other
 # protocols, name a client program instead, as in "client: [python3, client.py]".
 client:
-  read: {http: "GET /REPLACE/{{.Key}}"}
-  write: {http: "PUT /REPLACE/{{.Key}}", body: "{{.Value}}"}
-`)
-	}
-	return []byte(b.String())
+  read: {http: "GET /%s/{{.Key}}"}
+  write: {http: "PUT /%[1]s/{{.Key}}", body: "{{.Value}}"}
+`, placeholder)
 }
 
 func quotedList(items []string) string {
 	return "[" + strings.Join(xslices.Map(items, strconv.Quote), ", ") + "]"
 }
 
-// likelyNodes groups the services by system and image, and returns the group that is most likely
-// under test.
-func likelyNodes(project *types.Project) []types.ServiceConfig {
-	type key struct {
-		system *knownSystem
-		image  string
-		tool   bool
-	}
-	groups := map[key][]types.ServiceConfig{}
-	var keys []key
-	for _, name := range project.ServiceNames() {
-		service := project.Services[name]
-		k := key{system: systemOf(service), tool: isJob(project, name) || hasWord(name+" "+imageName(service), toolWords...)}
-		if k.system == nil || service.Build == nil { // The nodes of one system may each have their own build.
-			k.image = imageName(service)
-		}
-		if groups[k] == nil {
-			keys = append(keys, k)
-		}
-		groups[k] = append(groups[k], service)
-	}
-	rank := func(k key) []int {
-		group := groups[k]
-		return []int{
-			oneIf(!k.tool), oneIf(len(group) > 1), oneIf(k.system != nil && !k.system.supports), oneIf(len(group) > 2),
-			len(dependencies(project, group)), oneIf(k.system != nil), len(group),
-		}
-	}
-	best := groups[slices.MaxFunc(keys, func(a, b key) int { return slices.Compare(rank(a), rank(b)) })]
-	return best[:min(len(best), cluster.MaxNodes)]
-}
-
-func oneIf(condition bool) int {
-	if condition {
-		return 1
-	}
-	return 0
-}
-
-// dependencies returns the services outside the group that it depends on, directly or not.
-func dependencies(project *types.Project, group []types.ServiceConfig) map[string]bool {
-	found := map[string]bool{}
-	for queue := slices.Clone(group); len(queue) > 0; queue = queue[1:] {
-		for name := range queue[0].DependsOn {
-			if !found[name] {
-				found[name], queue = true, append(queue, project.Services[name])
-			}
-		}
-	}
-	for _, service := range group {
-		delete(found, service.Name)
-	}
-	return found
-}
-
-// frontsLast recognizes a cluster whose clients use only some nodes, such as routers: those list ports,
-// and are named differently from the others. It returns the nodes in the order of their roles, and the
-// number of those that clients do not use.
-func frontsLast(project *types.Project, nodes []types.ServiceConfig) ([]types.ServiceConfig, int) {
-	stem := func(service types.ServiceConfig) string { return strings.TrimRight(service.Name, "0123456789-_") }
-	var back, front []types.ServiceConfig
-	for _, node := range nodes {
-		if slices.ContainsFunc(nodes, func(other types.ServiceConfig) bool { return stem(other) == stem(node) && len(listedPorts(other)) > 0 }) {
-			front = append(front, node)
-		} else {
-			back = append(back, node)
-		}
-	}
-	// Roles start in order, so no back node may wait for a front node.
-	needed := dependencies(project, back)
-	if len(back) == 0 || len(front) == 0 || slices.ContainsFunc(front, func(node types.ServiceConfig) bool { return needed[node.Name] }) {
-		return nodes, 0
-	}
-	return slices.Concat(back, front), len(back)
-}
-
 // likelyData returns the mounts in which nodes appear to keep their data. It returns nil if the default,
 // which also covers the image's volumes, is the safer choice.
-func (p *Project) likelyData(nodes []types.ServiceConfig) (dirs []string) {
+func (p *Project) likelyData(nodes []*candidate) (dirs []string) {
 	var shared []string
 	for _, node := range nodes {
 		container := p.program(node.Name).Container

@@ -130,8 +130,10 @@ func isJob(project *types.Project, name string) bool {
 			return true
 		}
 	}
-	return hasWord(name, "init", "initializer", "initiate", "setup", "bootstrap", "migrate", "migration", "migrations", "create", "creator", "cert", "certs", "job")
+	return hasWord(name, jobWords...)
 }
+
+var jobWords = []string{"init", "initializer", "initiate", "setup", "bootstrap", "migrate", "migration", "migrations", "create", "creator", "cert", "certs", "job"}
 
 // hasWord reports whether one of the words is in a name such as my-init_1.
 func hasWord(name string, words ...string) bool {

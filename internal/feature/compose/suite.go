@@ -3,34 +3,31 @@ package compose
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // suiteDir is where an Antithesis suite keeps its programs.
 const suiteDir = "/opt/antithesis"
 
-// suiteServices returns the services that appear to hold the test commands of an Antithesis suite. Images are
+// testers returns the services that appear to hold the workload of an Antithesis suite. Images are
 // not inspected, because they may not have been built yet.
-func suiteServices(project *types.Project, file string) (testers []string) {
-	for _, name := range project.ServiceNames() {
-		service := project.Services[name]
-		texts := slices.Concat(service.Entrypoint, service.Command, []string{buildStage(service.Build)},
-			xslices.Map(service.Volumes, func(v types.ServiceVolumeConfig) string { return v.Target }))
-		mentions := slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, suiteDir) })
-		named := hasWord(filepath.Dir(file), "antithesis") && hasWord(name, "workload", "client", "driver", "tester", "template")
-		if mentions || named {
-			testers = append(testers, name)
-		}
-	}
-	return testers
+func testers(all []*candidate, dir string) []*candidate {
+	return xslices.Filter(all, func(c *candidate) bool {
+		mounts := xslices.Map(c.Volumes, func(v types.ServiceVolumeConfig) string { return v.Target })
+		text := fmt.Sprintln(dir, c.Image, commandOf(c.ServiceConfig), buildStage(c.Build), mounts, slices.Collect(maps.Keys(c.Environment)))
+		named := hasWord(text, "antithesis") && hasWord(c.Name, "workload", "client", "driver", "tester", "template")
+		isEntryPoint := c.stem() == "workload" && len(c.Ports) == 0 && len(c.uses) > 0
+		return strings.Contains(text, suiteDir) || named || isEntryPoint
+	})
 }
 
 // buildStage returns the instructions of the stage of a Dockerfile that a service builds, or "".
@@ -62,31 +59,67 @@ func buildStage(build *types.BuildConfig) string {
 	return stage.String()
 }
 
-// suiteNodes returns the services that a suite tests: those that do not end, and have another image than the testers. If
-// there are none, one image has all programs, or the commands even run in the nodes.
-func suiteNodes(project *types.Project, testers []string) []string {
-	imageOf := func(name string) string { return cmp.Or(project.Services[name].Image, name) }
-	nodes := xslices.Filter(project.ServiceNames(), func(name string) bool { return !isJob(project, name) })
-	for _, isTester := range []func(name string) bool{
-		func(name string) bool {
-			return slices.Contains(testers, name) || hasWord(name, "checker", "health", "healthcheck")
-		},
-		func(name string) bool { return slices.Contains(xslices.Map(testers, imageOf), imageOf(name)) },
-	} {
-		if others := slices.DeleteFunc(slices.Clone(nodes), isTester); len(others) > 0 {
-			nodes = others
+// suiteRoles returns the roles of an Antithesis suite, or nil if the services are none. The servers are those that do not
+// end, and have another image than the testers. If there are none, one image has all programs, or the commands even run
+// in the servers.
+func suiteRoles(project *types.Project, all []*candidate) (roles []proposedRole, notes []string) {
+	tests := testers(all, project.WorkingDir)
+	running := xslices.Filter(all, func(c *candidate) bool { return !c.runsOnce() })
+	if len(tests) == 0 || len(running) == 0 {
+		return nil, nil
+	}
+	tests = preferring(tests, func(c *candidate) bool { return len(c.usedBy) == 0 })
+	servers := preferring(running, func(c *candidate) bool {
+		return !slices.Contains(tests, c) && !hasWord(c.Name, "checker", "health", "healthcheck")
+	})
+	servers = preferring(servers, func(c *candidate) bool {
+		isHelper := slices.ContainsFunc(tests, func(t *candidate) bool { return t.program() == c.program() })
+		isScript := len(c.uses) > 0 && shellScript.MatchString(commandOf(c.ServiceConfig))
+		return c.showsService() || !isHelper && !isScript
+	})
+	var drivers []*candidate
+	for _, c := range without(common(tests, running), servers) {
+		if sharesDirectory(project, c.Name) {
+			notes = append(notes, fmt.Sprintf("The links of %s get no faults, because nodes cannot share a bind mount. Use a named volume, and run init again.", c.Name))
+		} else {
+			drivers = append(drivers, c)
 		}
 	}
-	return nodes[:min(len(nodes), cluster.MaxNodes)]
+	return []proposedRole{{"server", asServer, servers}, {"workload", asDriver, drivers}}, notes
 }
 
-// suiteProposal returns the keys of a target file for an Antithesis suite.
-func (p *Project) suiteProposal(c Config) []byte {
-	var b strings.Builder
-	p.writeNodes(&b, strings.TrimRight(cmp.Or(imageName(p.from.Services[c.Nodes[0]]), c.Nodes[0]), "-_"), c, "The services that faults affect.")
-	b.WriteString("\n# The Antithesis test commands in the containers are the load and the checks.\n")
-	b.WriteString("drivers: {antithesis: true}\n")
-	b.WriteString("\n# Antithesis injects only network faults by default. Add kill or pause if the suite expects them.\n")
-	fmt.Fprintf(&b, "trial: {nemesis: %q}\n", "partition,latency")
-	return []byte(b.String())
+var shellScript = regexp.MustCompile(`\b(ba)?sh\b`)
+
+// showsService reports whether anything suggests that a service keeps running. Any other container of a suite may exit.
+func (c *candidate) showsService() bool {
+	return c.port != 0 || c.HealthCheck != nil || len(c.usedBy) > 0 || c.isWorker() || hasWord(c.Name+" "+c.lastCommand(), serverWords...)
+}
+
+// sharesDirectory reports whether a service may exchange files with another through a bind mount.
+func sharesDirectory(project *types.Project, service string) bool {
+	dirs := boundDirs(project)
+	return slices.ContainsFunc(dirs, func(own boundDir) bool {
+		return own.service == service && slices.ContainsFunc(dirs, func(other boundDir) bool {
+			return other.service != service && other.source == own.source && (own.writable || other.writable)
+		})
+	})
+}
+
+// suiteKeys returns the keys drivers and trial for an Antithesis suite.
+func suiteKeys(roles []proposedRole) string {
+	var role string
+	if r := xslices.Find(roles, func(r proposedRole) bool { return r.purpose == asDriver }); r.name != "" {
+		role = ", role: " + r.name
+	}
+	faults := "partition,latency"
+	if len(nodesOf(roles)) == 1 { // It has no links.
+		faults = "pause"
+	}
+	return fmt.Sprintf(`
+# The Antithesis test commands in the containers, or else their entry points, are the load and the checks.
+drivers: {antithesis: true%s}
+
+# Antithesis kills no container by default. Add kill if the suite expects that.
+trial: {nemesis: %q}
+`, role, faults)
 }

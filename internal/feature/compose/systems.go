@@ -32,9 +32,9 @@ var knownSystems = []knownSystem{
 	{words: []string{"consul"}, port: 8500, supports: true, client: consulClient},
 	{words: []string{"pd"}, port: 2379, supports: true},
 	{words: []string{"sentinel"}, port: 26379, supports: true},
-	{words: []string{"redis", "valkey", "keydb"}, port: 6379, client: redisClient},
+	{words: []string{"redis", "valkey", "keydb", "dragonfly"}, port: 6379, client: redisClient},
 	{words: []string{"cockroach", "cockroachdb", "crdb", "roach"}, port: 26257, client: cockroachClient},
-	{words: []string{"postgres", "postgresql", "patroni", "spilo"}, port: 5432, client: postgresClient},
+	{words: []string{"postgres", "postgresql", "patroni", "spilo", "postgis", "timescaledb", "pgvector"}, port: 5432, client: postgresClient},
 	{words: []string{"mysql", "mariadb", "galera", "percona"}, port: 3306, client: mysqlClient},
 	{words: []string{"tidb"}, port: 4000, client: mysqlClient},
 	{words: []string{"tikv"}, port: 20160},
@@ -48,12 +48,13 @@ var knownSystems = []knownSystem{
 	{words: []string{"nacos"}, port: 8848},
 	{words: []string{"minio"}, port: 9000},
 	{words: []string{"rqlite"}, port: 4001},
-}
-
-// toolWords identify proxies, dashboards and other services that are not the system under test.
-var toolWords = []string{
-	"haproxy", "nginx", "traefik", "envoy", "proxy", "proxysql", "pgpool", "pgbouncer", "lb", "exporter", "prometheus", "grafana", "kibana",
-	"ui", "console", "dashboards", "adminer", "pgadmin", "express", "insight", "commander", "client", "cli", "registry", "connect", "rest",
+	{words: []string{"memcached"}, port: 11211},
+	{words: []string{"mssql", "sqlserver"}, port: 1433},
+	{words: []string{"couchdb"}, port: 5984},
+	{words: []string{"influxdb"}, port: 8086},
+	{words: []string{"meilisearch"}, port: 7700},
+	{words: []string{"solr"}, port: 8983},
+	{words: []string{"qdrant"}, port: 6333},
 }
 
 // imageName returns the last element of a service's image without its tag, or its build context.
@@ -69,7 +70,12 @@ func imageName(service types.ServiceConfig) string {
 // systemOf returns the system that a service runs, or nil. One image may run several systems, so a
 // service's name takes precedence.
 func systemOf(service types.ServiceConfig) *knownSystem {
-	for _, name := range []string{service.Name, imageName(service)} {
+	image := service.Image
+	if service.Build != nil { // The name of a project's directory or image often includes its store.
+		image, _, _ = strings.Cut(buildStage(service.Build), "\n")
+	}
+	image, _, _ = strings.Cut(path.Base(strings.Replace(image, "/server", "", 1)), ":") // as in mssql/server:2022
+	for _, name := range []string{service.Name, image} {
 		if i := slices.IndexFunc(knownSystems, func(s knownSystem) bool { return hasWord(name, s.words...) }); i >= 0 {
 			return &knownSystems[i]
 		}
@@ -92,7 +98,7 @@ func (c credentials) setting(names ...string) string {
 // must not end up in a file that may be committed.
 func (c credentials) secret(password string) string {
 	if !strings.Contains(c.source, password) {
-		return "REPLACE"
+		return placeholder
 	}
 	return password
 }
@@ -102,7 +108,8 @@ func (c credentials) database(scheme, user, password, name string) string {
 	if password != "" {
 		login = url.UserPassword(user, c.secret(password))
 	}
-	return fmt.Sprintf("database:\n  url: %q\n", scheme+"://"+login.String()+"@{{.Address}}/"+url.PathEscape(name))
+	marked := strings.ReplaceAll(login.String(), url.PathEscape(placeholder), placeholder)
+	return fmt.Sprintf("database:\n  url: %q\n", scheme+"://"+marked+"@{{.Address}}/"+url.PathEscape(name))
 }
 
 func postgresClient(c credentials) string {

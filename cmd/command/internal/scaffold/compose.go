@@ -1,26 +1,25 @@
 package scaffold
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
-	"github.com/rashomon-io/rashomon/targets/fromfile"
+	"github.com/rashomon-io/rashomon/internal/feature/compose"
 )
 
 // ComposeTargetFile is the name of the target file that WriteForCompose creates.
 const ComposeTargetFile = "faulttest.yaml"
 
 // WriteForCompose creates a target file beside a Compose file. It never replaces a file.
-func WriteForCompose(compose string, claim Claim) (Result, error) {
-	text, notes, err := fromfile.Propose(compose)
+func WriteForCompose(file string, claim Claim) (Result, error) {
+	proposal, err := compose.Propose(file)
 	if err != nil {
 		return Result{}, err
 	}
-	dir, err := filepath.Abs(filepath.Dir(compose))
+	dir, err := filepath.Abs(filepath.Dir(file))
 	if err != nil {
 		return Result{}, err
 	}
@@ -28,8 +27,9 @@ func WriteForCompose(compose string, claim Claim) (Result, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return Result{}, fmt.Errorf("%s already exists; rename or remove it", path)
 	}
-	s := &scaffold{Result: Result{Notes: notes}}
-	if s.Suite = bytes.Contains(text, []byte("\ndrivers:")); !s.Suite {
+	s := &scaffold{Result: Result{Suite: proposal.Suite, Notes: append([]string{proposal.Roles}, proposal.Notes...)}}
+	text := proposal.Text
+	if !s.Suite {
 		text = fmt.Appendf(text, "\n%s\n", claim.YAML())
 	} else if claim != 0 {
 		return Result{}, errors.New("an Antithesis suite has its own checks, so no claim applies to it")

@@ -23,6 +23,8 @@ func TestProposeReadsPortsFromTheEnvironment(t *testing.T) {
 		{`image: mine, environment: {STORE_HOST: proxy, STORE_PORT: 81, CACHE_ADDR: "proxy:82", PORT: 70000}`, "db", ""},
 		{`image: mine, ports: [9000, 8080], environment: {PORT: 8080}`, "db:8080", ""},
 		{`image: mine, ports: [9000], environment: {SYNC_PORT: 8080}`, "db:9000", "SYNC_PORT names port 8080"},
+		{`image: mine, ports: [80, 81], environment: {MINE_DEMO_ADDR: ":81"}`, "db:80", "MINE_DEMO_ADDR names port 81"},
+		{`image: mine, environment: {DB_PORT: 5432}, healthcheck: {test: "curl localhost:81/up"}`, "db:81", ""},
 		{`image: mine, environment: {A_PORT: 81, B_PORT: 82}`, "db:81", "B_PORT names port 82"},
 	} {
 		dir := composeDir(t, "services: {proxy: {image: haproxy}, db: {"+test.service+"}}")

@@ -225,14 +225,14 @@ func TestPropose(t *testing.T) {
 		"routers": {`services:
   router1: {image: mongo, ports: ["1:27017"]}
   shard1: {image: mongo, command: mongod --port 27018}`,
-			[]string{`nodes: ["shard1:27018", "router1:27017"]`, "roles: [{name: back, count: 1}"}},
+			[]string{`nodes: ["shard1:27018", "router1:27017"]`, `{name: "back", count: 1}`}},
 		"one image, several systems": {`services:
   etcd1: {image: demo}
   etcd2: {image: demo}
   patroni1: &p {image: demo, environment: {POSTGRES_PASSWORD: "a@b{{"}}
   patroni2: *p`,
 			[]string{`nodes: ["patroni1:5432", "patroni2:5432"]`, "postgres://postgres:a%40b%7B%7B@{{.Address}}/postgres"}},
-		"password in .env": {`services: {db: {image: redis, command: "redis-server --requirepass $STORE_SECRET"}}`, []string{`":REPLACE@`, "[SET,"}},
+		"password in .env": {`services: {db: {image: redis, command: "redis-server --requirepass $STORE_SECRET"}}`, []string{`":<REPLACE>@`, "[SET,"}},
 		"admin port first": {`services: {db: {image: consul, ports: [8600, 8500]}}`, []string{`"db:8500"`, "/v1/kv/"}},
 		"etcd":             {`services: {db: {image: quay.io/coreos/etcd}}`, []string{`"db:2379"`, "/v3/kv/put"}},
 		"mysql":            {`services: {db: {image: mariadb}}`, []string{"mysql://root@{{.Address}}/test"}},
@@ -250,7 +250,7 @@ func TestPropose(t *testing.T) {
 				}
 			}
 			path := filepath.Join(dir, "store.yaml")
-			if err := os.WriteFile(path, text, 0o666); err != nil {
+			if err := os.WriteFile(path, []byte(strings.ReplaceAll(string(text), "<REPLACE>", "edited")), 0o666); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := fromfile.Target(path); err != nil {

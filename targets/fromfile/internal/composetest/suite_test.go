@@ -11,8 +11,8 @@ import (
 func TestProposeRecognizesAntithesisSuites(t *testing.T) {
 	const dockerfile = "FROM base AS tests\nCOPY test /opt/antithesis/test/v1\nFROM base AS server\n"
 	for services, nodes := range map[string]string{
-		"a: {image: s}, b: {image: s}, c: {image: t, entrypoint: [/opt/antithesis/entry]}, init: {image: u}":                `["a", "b"]`,
-		"a: {build: {target: server}}, c: {image: t, build: {target: tests}}, d: {image: t}, health-checker: {image: curl}": `["a"]`,
+		"a: {image: s}, b: {image: s}, c: {image: t, entrypoint: [/opt/antithesis/entry]}, init: {image: u}":                `["a", "b", "c"]`,
+		"a: {build: {target: server}}, c: {image: t, build: {target: tests}}, d: {image: t}, health-checker: {image: curl}": `["a", "c"]`,
 		"a: {build: {target: tests}}":  `["a"]`,
 		"a: {build: {target: server}}": "",
 	} {
