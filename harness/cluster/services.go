@@ -22,6 +22,9 @@ type Services struct {
 	// After says what must have become of others before a node, or a companion, starts for the
 	// first time; all by name.
 	After map[string]map[string]Stage
+	// Optional has the services that others can do without, by name. If such a companion fails, or such a service stays
+	// unhealthy, the world reports that and starts those that wait for it.
+	Optional map[string]bool
 	// Restarts is how many times a service is restarted after it fails, by name. A companion is restarted
 	// only until it has been healthy, and a node until AwaitCompanions is called. Program.Restart applies after that.
 	Restarts map[string]int

@@ -145,7 +145,7 @@ func (p *Project) equivalentOf(image string) string {
 func newProject(from *types.Project, c Config) *Project {
 	p := &Project{equivalent: c.Equivalent, from: from, called: map[string]string{}, nodes: map[cluster.Node]cluster.Program{}, Services: cluster.Services{
 		Names: map[cluster.Node]string{}, Companions: map[string]cluster.Program{}, Hosts: map[string]cluster.Host{}, Checks: map[string]cluster.Check{},
-		After: map[string]map[string]cluster.Stage{}, Restarts: map[string]int{}, Builds: map[string]cluster.Build{},
+		After: map[string]map[string]cluster.Stage{}, Restarts: map[string]int{}, Builds: map[string]cluster.Build{}, Optional: map[string]bool{},
 	}}
 	var clientPorts []string
 	c.Nodes, clientPorts = cutPorts(c.Nodes)
@@ -156,6 +156,7 @@ func newProject(from *types.Project, c Config) *Project {
 	p.addLinks()
 	p.addQualifiedNames()
 	p.checkOrder()
+	p.markOptional()
 	p.addPorts(c, clientPorts)
 	p.addAddresses()
 	p.shareDirectories(c.Data)
@@ -250,6 +251,21 @@ func (p *Project) checkOrder() {
 			case stage == cluster.Completed && p.isNode(other):
 				p.problem("service %s waits for %s to complete, but %[2]s is a node and keeps running; use the condition service_started or service_healthy", name, other)
 			}
+		}
+	}
+}
+
+// markOptional finds the services on which others depend only with "required: false".
+func (p *Project) markOptional() {
+	required := map[string]bool{}
+	for _, service := range p.from.Services {
+		for other, dependency := range service.DependsOn {
+			required[other] = required[other] || dependency.Required
+		}
+	}
+	for service, isRequired := range required {
+		if name := p.called[service]; name != "" && !isRequired {
+			p.Optional[name] = true
 		}
 	}
 }

@@ -37,13 +37,13 @@ func (s *Startup) check(name string, check cluster.Check) {
 			return
 		}
 		if err != nil {
-			s.lose(name, "cannot become healthy: "+err.Error())
+			s.abandon(name, "cannot become healthy: "+err.Error())
 			return
 		}
 	}
 	_, isCompanion := s.spec.Services.Companions[name]
 	awaited := s.awaitedHealthy(name)
-	for began := time.Now(); !s.hasReached(milestone{name, cluster.Completed}); {
+	for began := time.Now(); !s.hasReached(milestone{name, cluster.Completed}) && !s.hasReached(milestone{name, abandoned}); {
 		attempt, cancel := context.WithTimeout(s.life, max(check.Timeout, checkTimeout))
 		err := s.world.Execute(attempt, name, check.Command)
 		cancel()
@@ -57,7 +57,7 @@ func (s *Startup) check(name string, check cluster.Check) {
 			s.reach(milestone{name, checked})
 			return
 		case overdue && awaited:
-			s.lose(name, fmt.Sprintf("is not healthy after %v: %v", check.Patience, err))
+			s.abandon(name, fmt.Sprintf("is not healthy after %v: %v", check.Patience, err))
 			return
 		case overdue && begun && !isCompanion:
 			return

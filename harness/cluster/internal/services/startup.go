@@ -125,13 +125,25 @@ func (s *Startup) accompany(name string) {
 			s.reach(milestone{name, cluster.Completed})
 			return
 		case !exited || s.hasReached(milestone{name, cluster.Healthy}) || start > s.spec.Services.Restarts[name]:
-			s.lose(name, failure+afterRestarts(start-1))
+			s.abandon(name, failure+afterRestarts(start-1))
 			return
 		}
 		s.restarting(name, failure, start)
 		if !concurrently.Sleep(s.life, runpolicy.Backoff(start)) {
 			return
 		}
+	}
+}
+
+// abandoned is the stage of an optional service that has failed.
+const abandoned cluster.Stage = "abandoned"
+
+// abandon ends the waits for a service that has failed, and the cluster too unless the service is optional.
+func (s *Startup) abandon(name, how string) {
+	if !s.spec.Services.Optional[name] {
+		s.lose(name, how)
+	} else if s.life.Err() == nil && s.reach(milestone{name, abandoned}) {
+		s.world.Report("optional service %s %s; going on without it", name, how)
 	}
 }
 
@@ -188,6 +200,8 @@ func (s *Startup) AwaitStage(ctx context.Context, name string, stage cluster.Sta
 	}
 	select {
 	case <-s.at(m):
+		return nil
+	case <-s.at(milestone{name, abandoned}):
 		return nil
 	case <-completed:
 		return nil
