@@ -7,17 +7,15 @@ import (
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 
-// postgresImage returns "postgres:15" or, where no registry can be reached, the name of a local equivalent.
-// Your own test can use the published name as it is.
-func postgresImage(t *testing.T) string {
+// ensurePostgres builds a local equivalent of the image where no registry can be reached, as "rashomon images" does.
+// Your own test does not need it.
+func ensurePostgres(t *testing.T) {
 	engine, err := docker.Client(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = engine.Close() }()
-	name, err := images.Ensure(t.Context(), engine, "postgres:15", t.Output())
-	if err != nil {
+	if _, err := images.Ensure(t.Context(), engine, "postgres:15", t.Output()); err != nil {
 		t.Fatal(err)
 	}
-	return name
 }

@@ -18,9 +18,9 @@ var bug = flag.Bool("bug", false, "let the servers answer from their caches when
 func TestService(t *testing.T) { rashomontest.Run(t, service(t, *bug)) }
 
 func service(t *testing.T, bug bool) rashomontest.System {
-	image := postgresImage(t)
+	ensurePostgres(t)
 	database := containers.Module(func(ctx context.Context, _ rashomontest.Node, node testcontainers.ContainerCustomizer) (testcontainers.Container, error) {
-		return postgres.Run(ctx, image, node)
+		return postgres.Run(ctx, "postgres:15", postgres.BasicWaitStrategies(), node)
 	})
 	args := func(n rashomontest.Node) []string {
 		url := "postgres://postgres:postgres@" + n.PeersOf("db")[0].Address + "/postgres"

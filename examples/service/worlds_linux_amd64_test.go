@@ -19,7 +19,7 @@ func TestBothWorlds(t *testing.T) {
 			system.Faults, system.Duration, system.Rate = "partition,kill,lostreply", 8*time.Second, 60
 			if simulated {
 				system.World, system.Roles[0] = sim.World(), rashomontest.Role{
-					Name: "db", Nodes: 1, Dependency: true, Image: postgresImage(t), Port: 5432,
+					Name: "db", Nodes: 1, Dependency: true, Image: "postgres:15", Port: 5432,
 					Env: func(rashomontest.Node) []string { return []string{"POSTGRES_PASSWORD=postgres"} },
 				}
 			}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/feature/compose"
-	"github.com/rashomon-io/rashomon/targets/images"
 )
 
 // Propose returns the text of a target file that belongs in the same directory as a Compose file.
@@ -37,7 +36,6 @@ func (f *file) readCompose() (err error) {
 	config := compose.Config{
 		Dir: filepath.Dir(f.path), File: f.Compose, Nodes: f.Nodes, Ports: slices.Clone(f.Ports), Serves: f.servesAt, ClientsFollow: f.runsClientCode(),
 		Choices: compose.Choices{Options: f.chosen, Settings: f.example().Settings}, Expand: expandChoices, CheckText: f.refuseDotless,
-		Equivalent: images.Equivalent,
 	}
 	for i, entry := range f.Ports {
 		f.Ports[i], _, _ = strings.Cut(entry, ":")

@@ -19,7 +19,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
-	"github.com/rashomon-io/rashomon/targets/images"
 )
 
 // A place is what templates are filled in from.
@@ -116,8 +115,7 @@ func (f *file) program(r role, at cluster.Place, options map[string]string) (pro
 	if err == nil {
 		program.Init, err = r.Init.fill(from, contained)
 	}
-	image := fill(r.Image)
-	program.Container = cluster.Container{Image: image, Equivalent: images.Equivalent(image), Only: !r.runsOnHost() || contained && at.World == sim.World().Name()}
+	program.Container = cluster.Container{Image: fill(r.Image), Only: !r.runsOnHost() || contained && at.World == sim.World().Name()}
 	return program, err
 }
 

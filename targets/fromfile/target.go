@@ -62,18 +62,21 @@ func Target(word string) (harness.Target, error) {
 	for i, r := range f.inherited {
 		f.inherited[i].lacksProgram = f.onlyInImage(r) != ""
 	}
+	target.Services.Port = valueOf(f.Port)
+	if f.Trial.World == choice.Sim && f.Port == nil && f.firstOfRoles(f.needsAddresses) != "" && !slices.ContainsFunc(f.inherited, f.simulatesImage) {
+		target.Services.Port = choice.UsualPort // with which simulated programs have addresses of their own
+	}
+	if f.project != nil {
+		target.Services, target.Notes = f.project.Services, f.project.Notes
+	}
 	description.System(xslices.Map(f.inherited, s.describe)).Compile(&target, f.commandObstacle(), sim.World(), netnsWorld())
 	if target.World != nil {
 		target.WorldReason = cmp.Or(target.WorldReason, f.simulationReason())
 	}
 	traits.Of(&target).Portable, traits.Of(&target).StartsClients = true, true
 	target.Install = f.install()
-	target.Services.Port = valueOf(f.Port)
 	if f.StartRestarts != nil {
 		target.StartRestarts = cmp.Or(*f.StartRestarts, -1)
-	}
-	if f.Trial.World == choice.Sim && f.Port == nil && f.firstOfRoles(f.needsAddresses) != "" && !slices.ContainsFunc(f.inherited, f.simulatesImage) {
-		target.Services.Port = choice.UsualPort // with which simulated programs have addresses of their own
 	}
 	target.NoFailover, target.LeaderOnly = f.Failover != nil && !*f.Failover, f.LeaderOnly
 	target.Probe, target.Sometimes = s.probe(), f.Logs.sometimes()
@@ -85,9 +88,6 @@ func Target(word string) (harness.Target, error) {
 	}
 	compiled := func(p pattern) *regexp.Regexp { return p.Regexp }
 	target.LogPatterns, target.IgnoreLogs = xslices.Map(f.Logs.Patterns, compiled), xslices.Map(f.Logs.Ignore, compiled)
-	if f.project != nil {
-		target.Services, target.Notes = f.project.Services, f.project.Notes
-	}
 	target.Services.HostNames = f.HostNames
 	target.Notes = append(target.Notes, f.notes...)
 	if f.Leader != (inquiry{}) || slices.ContainsFunc(f.Roles, func(r role) bool { return r.Leader != nil }) {

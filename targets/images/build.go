@@ -102,7 +102,7 @@ func discard(ctx context.Context, engine *client.Client, d Definition) error {
 func (d Definition) write(ctx context.Context, architecture string, into io.Writer, say func(string)) error {
 	if d.server.Name == "" {
 		say("building a local equivalent from the Debian packages " + strings.Join(d.Packages, ", "))
-		return unpack(ctx, d.arguments(architecture), into, say)
+		return unpack(ctx, d.recipe().Arguments(architecture), into, say)
 	}
 	built, err := d.server.Build(ctx, "linux", architecture, say)
 	if err != nil {
@@ -213,7 +213,7 @@ func (c *console) Write(text []byte) (int, error) {
 func load(ctx context.Context, engine *client.Client, tar io.Reader, d Definition) error {
 	response, err := engine.ImageImport(ctx,
 		client.ImageImportSource{Source: tar, SourceName: "-"}, d.Local(),
-		client.ImageImportOptions{Changes: d.changes(), Message: "local equivalent of " + d.Image})
+		client.ImageImportOptions{Changes: d.recipe().Changes(), Message: "local equivalent of " + d.Image})
 	if err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ func TestEquivalentsRun(t *testing.T) {
 		{image: "osixia/openldap:1.5.0", command: []string{"slapd", "-VV"}, want: "slapd 2.5."},
 	} {
 		t.Run(test.image+" "+strings.Join(append(test.command, test.execute...), " "), func(t *testing.T) {
-			local := equivalent(t, engine, definition(t, test.image))
+			local := built(t, engine, definition(t, test.image))
 			out := try(t, engine, local, test.command, test.execute, test.want)
 			if !strings.Contains(out, test.want) {
 				t.Errorf("printed %q, want %q in it", out, test.want)
@@ -58,7 +58,7 @@ func TestEquivalentsRun(t *testing.T) {
 // What is there is neither pulled nor built.
 func TestEnsureAgain(t *testing.T) {
 	engine := realEngine(t)
-	equivalent(t, engine, definition(t, "redis:7"))
+	built(t, engine, definition(t, "redis:7"))
 	var images []string
 	for range 2 {
 		var progress bytes.Buffer
@@ -247,8 +247,8 @@ func definition(t *testing.T, image string) Definition {
 	return definitions[which]
 }
 
-// equivalent builds the image unless it is present.
-func equivalent(t *testing.T, engine *client.Client, d Definition) string {
+// built builds the image unless it is present.
+func built(t *testing.T, engine *client.Client, d Definition) string {
 	found, err := present(t.Context(), engine, d.Local())
 	if err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/internal/world/equivalent"
 )
 
 // WorldOf returns a docker world whose nodes are containers of testcontainers-go. Package
@@ -167,7 +168,7 @@ func (n *node) fetchImage(ctx context.Context, request *testcontainers.Container
 	}
 	if request.AlwaysPullImage || request.ImagePlatform != "" { // Testcontainers decides about these pulls.
 		request.Image = withHubPrefix(request.Image)
-	} else if request.Image, err = n.imageOf(ctx, cluster.Container{Image: request.Image}, nil); err != nil {
+	} else if request.Image, err = n.imageOf(ctx, cluster.Container{Image: request.Image, Equivalent: equivalent.Of(request.Image)}, nil); err != nil {
 		return err
 	}
 	if withHubPrefix(request.Image) != request.Image { // Keep testcontainers from adding the prefix to a local image.

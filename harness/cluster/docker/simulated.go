@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/world/equivalent"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
@@ -206,7 +207,7 @@ func (n *simulatedNode) setImage(r testcontainers.ContainerRequest, image string
 			image, err = r.ImageSubstitutors[i].Substitute(image)
 		}
 	}
-	n.program.Container.Image = image
+	n.program.Container.Image, n.program.Container.Equivalent = image, equivalent.Of(image)
 	return err
 }
 

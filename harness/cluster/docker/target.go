@@ -13,6 +13,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/world/equivalent"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
@@ -24,8 +25,9 @@ func (e *engine) imageConfig(ctx context.Context, name string) (imagefiles.Image
 		return imagefiles.Image{ID: inspected.ID}, err
 	}
 	image := imagefiles.Image{
-		ID: inspected.ID, Entrypoint: config.Entrypoint, Cmd: config.Cmd, Env: config.Env, StopSignal: config.StopSignal,
-		User: config.User, WorkDir: config.WorkingDir, Volumes: slices.Sorted(maps.Keys(config.Volumes)), Health: checkOf(config.Healthcheck),
+		ID: inspected.ID, Entrypoint: config.Entrypoint, Cmd: config.Cmd, Env: config.Env,
+		StopSignal: cmp.Or(config.StopSignal, config.Labels[equivalent.StopSignalLabel]),
+		User:       config.User, WorkDir: config.WorkingDir, Volumes: slices.Sorted(maps.Keys(config.Volumes)), Health: checkOf(config.Healthcheck),
 	}
 	for exposed := range config.ExposedPorts {
 		if port, err := network.ParsePort(exposed); err == nil && port.Proto() == network.TCP {

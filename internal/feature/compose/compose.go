@@ -42,8 +42,6 @@ type Config struct {
 	// ClientsFollow means that clients connect to any address that a node advertises.
 	ClientsFollow bool
 
-	// Equivalent, if not nil, returns cluster.Container.Equivalent for an image.
-	Equivalent func(image string) string
 	// Choices are the chosen options and the default settings.
 	Choices Choices
 	// Expand fills in a template.
@@ -128,22 +126,14 @@ type Project struct {
 	nodes    map[cluster.Node]cluster.Program
 	problems []string // why it cannot run
 
-	from       *types.Project
-	written    types.Services    // before their templates were filled in
-	called     map[string]string // by service: a node's name, or its own
-	expand     func(string, Choices) (string, error)
-	equivalent func(image string) string // may be nil
-}
-
-func (p *Project) equivalentOf(image string) string {
-	if p.equivalent == nil {
-		return ""
-	}
-	return p.equivalent(image)
+	from    *types.Project
+	written types.Services    // before their templates were filled in
+	called  map[string]string // by service: a node's name, or its own
+	expand  func(string, Choices) (string, error)
 }
 
 func newProject(from *types.Project, c Config) *Project {
-	p := &Project{equivalent: c.Equivalent, from: from, called: map[string]string{}, nodes: map[cluster.Node]cluster.Program{}, Services: cluster.Services{
+	p := &Project{from: from, called: map[string]string{}, nodes: map[cluster.Node]cluster.Program{}, Services: cluster.Services{
 		Names: map[cluster.Node]string{}, Companions: map[string]cluster.Program{}, Hosts: map[string]cluster.Host{}, Checks: map[string]cluster.Check{},
 		After: map[string]map[string]cluster.Stage{}, Restarts: map[string]int{}, Builds: map[string]cluster.Build{}, Optional: map[string]bool{},
 	}}
@@ -213,9 +203,6 @@ func (p *Project) addService(service types.ServiceConfig) {
 		p.problem("service %s must be renamed: its name is taken by the node that runs service %s", service.Name, node)
 	}
 	program, problems := programOf(service, p.from)
-	if service.Build == nil {
-		program.Container.Equivalent = p.equivalentOf(service.Image)
-	}
 	problems = append(problems, p.addBuild(service, &program.Container), p.order(service, p.called))
 	for _, err := range problems {
 		if err != nil {
@@ -319,7 +306,7 @@ func (p *Project) Node(at cluster.Place, options map[string]string) (cluster.Pro
 	}
 	setCommand(&program, service)
 	if service.Build == nil {
-		program.Container.Image, program.Container.Equivalent = service.Image, p.equivalentOf(service.Image)
+		program.Container.Image = service.Image
 	}
 	if _, memory := program.Container.Settings.Tmpfs[at.Data]; memory {
 		return program, fmt.Errorf("compose: service %s mounts a tmpfs at %s, which is reserved for the node's data directory; use another path", p.Names[at.Node], at.Data)

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/trial/traits"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/equivalent"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
@@ -100,21 +101,32 @@ func (s System) Validate() error {
 }
 
 // complete adds the settings of a node's role to its program.
-func (s System) complete(program func(cluster.Place) cluster.Program) func(cluster.Place) cluster.Program {
+func (s System) complete(program func(cluster.Place) cluster.Program, services cluster.Services) func(cluster.Place) cluster.Program {
 	return func(place cluster.Place) cluster.Program {
 		p, r := program(place), xslices.Find(s, func(r Role) bool { return r.Name == place.Roles[place.Node] || r.Name == "" })
 		p.Restart, p.StopSignal = cmp.Or(r.Restart, p.Restart), cmp.Or(r.StopSignal, p.StopSignal)
 		p.StopGracePeriod = cmp.Or(r.StopGracePeriod, p.StopGracePeriod)
-		return p
+		return withEquivalent(p, services)
 	}
+}
+
+// withEquivalent lets what "rashomon images" builds stand in for a program's image, unless the system builds that itself.
+func withEquivalent(p cluster.Program, services cluster.Services) cluster.Program {
+	if _, built := services.Builds[p.Container.Image]; !built {
+		p.Container.Equivalent = equivalent.Of(p.Container.Image)
+	}
+	return p
 }
 
 // Compile completes a target, which has the settings that concern no role, and its Program. Unless it has a world, it gets
 // the one that suits it if that is among the given ones. An obstacle keeps the simulation from being that.
 func (s System) Compile(target *harness.Target, obstacle string, worlds ...cluster.World) {
-	target.Roles, target.Program = s.roles(), s.complete(target.Program)
+	target.Roles, target.Program = s.roles(), s.complete(target.Program, target.Services)
 	if target.Upgrade != nil {
-		target.Upgrade.Program = s.complete(target.Upgrade.Program)
+		target.Upgrade.Program = s.complete(target.Upgrade.Program, target.Services)
+	}
+	for name, companion := range target.Services.Companions {
+		target.Services.Companions[name] = withEquivalent(companion, target.Services)
 	}
 	if !slices.ContainsFunc(s, func(r Role) bool { return r.Nodes == 0 }) {
 		target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, xslices.Sum(s, func(r Role) int { return r.Nodes }))

@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/rashomontest/compose"
 	_ "github.com/rashomon-io/rashomon/rashomontest/containers"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
+	"github.com/rashomon-io/rashomon/targets/images"
 )
 
 type (
@@ -62,6 +63,12 @@ func world(target harness.Target) string {
 var policies = ofPrograms(func(p cluster.Program) string {
 	return fmt.Sprint(p.Restart, " ", p.StopSignal, " ", p.StopGracePeriod)
 })
+
+// equivalents shows what may stand in for the images of the roles and of the service "job".
+func equivalents(target harness.Target) string {
+	show := func(p cluster.Program) string { return p.Container.Equivalent }
+	return ofPrograms(show)(target) + "; " + show(target.Services.Companions["job"])
+}
 
 // A feature is written in both ways. Want is what show returns, or a part of the error if show is nil.
 var features = map[string]struct {
@@ -115,6 +122,19 @@ var features = map[string]struct {
 		system: system{Compose: compose.File("compose.yaml", "api:80"), Roles: roles{{Name: "api", Restart: "always"}}},
 		show:   policies, want: "always SIGQUIT 30s",
 	},
+	"local equivalents": {
+		keys:   `image: "redis:7", roles: [{name: p, count: 1, image: "postgres:15"}, {name: q}]`,
+		system: system{Image: "redis:7", Roles: roles{{Name: "p", Nodes: 1, Image: "postgres:15"}, {Name: "q"}}},
+		show:   equivalents, want: images.Equivalent("postgres:15") + "; " + images.Equivalent("redis:7") + "; ",
+	},
+	"local equivalents of services": {
+		keys: `compose: jobs.yaml, nodes: ["api:80"]`, system: system{Compose: compose.File("jobs.yaml", "api:80")},
+		show: equivalents, want: images.Equivalent("redis:7") + "; " + images.Equivalent("postgres:15"),
+	},
+	"a service is optional unless another requires it": {
+		keys: `compose: jobs.yaml, nodes: ["api:80"]`, system: system{Compose: compose.File("jobs.yaml", "api:80")},
+		show: func(t harness.Target) string { return fmt.Sprint(t.Services.Optional) }, want: "map[job:true]",
+	},
 	"settings": {
 		keys:   `program: [a, "{{.Settings.batch}}"], settings: {batch: [8, 1]}`,
 		system: system{Command: "a", Settings: map[string][]string{"batch": {"8", "1"}}, Args: func(n rashomontest.Node) []string { return []string{n.Settings["batch"]} }},
@@ -156,6 +176,10 @@ func TestFeatures(t *testing.T) {
 		}
 	}
 	write("compose.yaml", `services: {api: {image: "redis:7", restart: "on-failure:3", stop_signal: SIGQUIT, stop_grace_period: 30s}}`)
+	write("jobs.yaml", `services:
+  api: {image: "redis:7", depends_on: {job: &optional {condition: service_started, required: false}, db: *optional}}
+  job: {image: "postgres:15", depends_on: [db]}
+  db: {image: db}`)
 	for name, f := range features {
 		check := func(frontEnd, want string, target harness.Target, err error) {
 			switch {

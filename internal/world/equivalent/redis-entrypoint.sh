@@ -1,0 +1,5 @@
+#!/bin/sh
+case $1 in
+-* | *.conf) exec redis-server "$@" ;;
+esac
+exec "$@"
