@@ -6,6 +6,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/compose-spec/compose-go/v2/types"
@@ -38,6 +39,8 @@ func (p *Project) withPolicies(program cluster.Program, service types.ServiceCon
 	program.Restart = restartOf(service)
 	if err := runpolicy.Validate("", service.StopSignal, 0); err != nil {
 		p.note("ignored in %s: stop_signal: %v", service.Name, err)
+	} else if runpolicy.Signal(service.StopSignal) == syscall.SIGKILL {
+		p.note("ignored in %s: stop_signal: SIGKILL is not a graceful stop; use the fault kill", service.Name)
 	} else {
 		program.StopSignal = service.StopSignal
 	}
