@@ -110,14 +110,25 @@ func TestExitsThatNoPolicyAllows(t *testing.T) {
 	}
 }
 
+// addWorker adds a supervised node that has no port.
+func addWorker(trial *harness.Trial, work func(context.Context, cluster.Env) error) {
+	trial.Target.Roles[1].Serves, trial.Target.Ready = true, func(context.Context, cluster.Cluster) error { return nil }
+	trial.Target.Roles = append(trial.Target.Roles, harness.Role{Name: "worker", Count: func(int) int { return 1 }})
+	others := trial.Target.Program
+	trial.Target.Program = func(place cluster.Place) cluster.Program {
+		if place.Roles[place.Node] == "worker" {
+			return cluster.Program{Run: work, Restart: "always"}
+		}
+		return others(place)
+	}
+}
+
 // A worker gets no requests, so only its exits show that it has not recovered.
 func TestLoopingWorkerHasNotRecovered(t *testing.T) {
 	for loops, want := range map[bool]checker.Conformance{true: checker.NotAsClaimed, false: checker.AsClaimed} {
 		trial := newTrial(t, "", "stop:role=db")
-		trial.Target.Roles[1].Serves, trial.Target.Ready = true, func(context.Context, cluster.Cluster) error { return nil }
-		trial.Target.Roles = append(trial.Target.Roles, harness.Role{Name: "worker", Count: func(int) int { return 1 }})
 		var broken atomic.Bool
-		work := func(ctx context.Context, e cluster.Env) error {
+		addWorker(&trial, func(ctx context.Context, e cluster.Env) error {
 			for !broken.Load() && concurrently.Sleep(ctx, 100*time.Millisecond) {
 				if _, err := ask(ctx, e.Network.Dial, e.Place.Public["n1"][storePort], "worker 0"); err != nil {
 					broken.Store(loops)
@@ -125,16 +136,24 @@ func TestLoopingWorkerHasNotRecovered(t *testing.T) {
 				}
 			}
 			return errors.New("no work")
-		}
-		others := trial.Target.Program
-		trial.Target.Program = func(place cluster.Place) cluster.Program {
-			if place.Roles[place.Node] == "worker" {
-				return cluster.Program{Run: work, Restart: "always"}
-			}
-			return others(place)
-		}
+		})
 		if _, result := run(t, trial, want); loops && result.Violations[0].Anomaly != anomaly.NoRecovery {
 			t.Errorf("got %+v", result.Violations)
+		}
+	}
+}
+
+// The first exit comes while the store is away, and so says nothing yet.
+func TestSlowLoopOfExitsFails(t *testing.T) {
+	for _, lifetime := range []time.Duration{15 * time.Second, 25 * time.Second, 50 * time.Second} {
+		trial := newTrial(t, "", "stop:role=db:every=1s")
+		trial.Duration = lifetime + time.Second
+		addWorker(&trial, func(ctx context.Context, _ cluster.Env) error {
+			concurrently.Sleep(ctx, lifetime)
+			return errors.New("out of memory")
+		})
+		if recorded, _ := run(t, trial, checker.NotAsClaimed); len(exitsIn(recorded)) < 2 {
+			t.Errorf("%v: the first exit has failed the trial", lifetime)
 		}
 	}
 }

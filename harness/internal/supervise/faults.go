@@ -45,7 +45,12 @@ func (s *Cluster) State(node cluster.Node) cluster.State {
 // Start implements cluster.Injector.
 func (s *Cluster) Start(ctx context.Context, node cluster.Node) error {
 	defer s.want(node, cluster.Running)()
-	s.update(node, func(u *unit) { u.abandoned, u.restarts = false, 0 })
+	s.update(node, func(u *unit) {
+		if !u.loop.continues() {
+			u.loop.Exits = 0
+		}
+		u.abandoned, u.restarts, u.loop.Started = false, 0, time.Now()
+	})
 	err := s.Cluster.Start(ctx, node)
 	if err != nil {
 		s.Abandon(node)

@@ -52,9 +52,13 @@ type Loop struct {
 	// Status and Exited describe the last exit. Started is when the node was, or is to be, started after it.
 	Status          string
 	Exited, Started time.Time
+	// lasted is the length of the run that the last exit ended.
+	lasted time.Duration
 }
 
-func (l Loop) continues() bool { return l.Exits > 0 && time.Since(l.Started) < runpolicy.Stable }
+func (l Loop) continues() bool {
+	return l.Exits > 0 && time.Since(l.Started) < runpolicy.StableAfter(l.lasted)
+}
 
 // New returns a supervisor of the nodes. The caller sets its exported fields.
 func New(nodes []cluster.Node) *Cluster {
@@ -109,7 +113,7 @@ func (s *Cluster) Restart(node cluster.Node, status string) bool {
 		}
 		pause := runpolicy.Backoff(u.loop.Exits + 1)
 		u.restarts++
-		u.loop = Loop{node, u.loop.Exits + 1, status, time.Now(), time.Now().Add(pause)}
+		u.loop = Loop{node, u.loop.Exits + 1, status, time.Now(), time.Now().Add(pause), time.Since(u.loop.Started)}
 		s.pending.Go(func() {
 			if concurrently.Sleep(s.life, pause) {
 				defer s.hold(node)()

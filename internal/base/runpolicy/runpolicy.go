@@ -70,5 +70,11 @@ func Validate(restart, stopSignal string, gracePeriod time.Duration) error {
 // Backoff returns the pause before the nth restart in a row. It doubles from 0.1 to 3.2 seconds.
 func Backoff(n int) time.Duration { return 100 * time.Millisecond << min(n-1, 5) }
 
-// Stable is how long a restarted node must run before its exits no longer count as a row, as in Docker.
+// Stable is how long a restarted node must at least run before its exits no longer count as a row, as in Docker.
 const Stable = 10 * time.Second
+
+// StableAfter returns how long a restarted node must run if its last run had the given length. A node that exits some time
+// after each start must outlast that time, by a margin for its variation. The limit is two minutes.
+func StableAfter(last time.Duration) time.Duration {
+	return min(max(last+last/4, Stable), 2*time.Minute)
+}
