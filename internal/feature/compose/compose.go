@@ -102,6 +102,7 @@ func loadProject(path, name string) (*types.Project, error) {
 	if err != nil {
 		return nil, errors.New(strings.Replace(err.Error(), " false schema", " is not a valid Compose key", 1))
 	}
+	readShortNames(project)
 	return project, g.checkEnvFiles(project)
 }
 

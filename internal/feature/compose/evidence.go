@@ -2,6 +2,7 @@ package compose
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"path"
 	"regexp"
@@ -34,6 +35,11 @@ var (
 		"celery", "celeryworker", "celerybeat", "rqworker", "sidekiq", "resque", "horizon",
 	}
 	setupWords = []string{"migrate", "migrations", "migrator", "flyway", "liquibase", "seed", "seeder", "init", "setup", "install", "upgrade", "chown"}
+	// failoverWords name the components and modes that promote a replica of a store.
+	failoverWords = []string{
+		"sentinel", "cluster", "failover", "patroni", "spilo", "repmgr", "pgpool", "stolon", "autoctl",
+		"galera", "wsrep", "group", "orchestrator", "maxscale",
+	}
 )
 
 var (
@@ -133,6 +139,18 @@ func (c *candidate) stem() string { return strings.TrimRight(c.Name, "0123456789
 // isCalled reports whether one of the words is in the name of the service, or of an image that it does not build.
 func (c *candidate) isCalled(words []string) bool {
 	return hasWord(c.Name, words...) || c.Build == nil && hasWord(imageName(c.ServiceConfig), words...)
+}
+
+// mentions reports whether one of the words is in the service's name, image, command, Dockerfile or names of variables.
+func (c *candidate) mentions(words []string) bool {
+	return hasWord(fmt.Sprintln(c.Name, c.Image, commandOf(c.ServiceConfig), buildStage(c.Build), slices.Collect(maps.Keys(c.Environment))), words...)
+}
+
+// isReplica reports whether a store follows a primary.
+func (c *candidate) isReplica() bool {
+	namesPrimary := func(variable string) bool { return hasWord(variable, "master", "primary") && hasWord(variable, "host") }
+	return hasWord(c.Name, "replica", "slave", "standby", "secondary") || hasWord(commandOf(c.ServiceConfig), "replicaof", "slaveof", "basebackup") ||
+		slices.ContainsFunc(slices.Collect(maps.Keys(c.Environment)), namesPrimary)
 }
 
 // lastCommand returns what the service finally runs, up to the first flag.

@@ -32,7 +32,12 @@ type namedPort struct {
 }
 
 var (
-	portSetting = regexp.MustCompile(`(?:^|\s)--?port[ =](\d+)\b`)
+	// portFlag matches --port, PostgreSQL's -c port=, and -p or -P before a number that is too large for a count.
+	portFlag = regexp.MustCompile(`(?:^|[\s"'])(?:(?:--?|-c\s*["']?)port[\s=]+["']?(\d+)|-[pP]\s*["']?(\d{4,5}))\b`)
+	// statementEnd separates the commands of a script.
+	statementEnd = regexp.MustCompile(`[;&|\n]`)
+	// shellPrefix matches the shell that runs a script.
+	shellPrefix = regexp.MustCompile(`^\S*sh( -\w+)+ `)
 	// ownAddress finds a port in a command, a health check or a Dockerfile.
 	ownAddress = regexp.MustCompile(`(?:(?:0\.0\.0\.0|localhost|127\.0\.0\.1|[\s=]):|EXPOSE\s+)(\d+)\b`)
 )
@@ -41,8 +46,8 @@ var (
 // ports that other services name. The note is not empty if the environment suggests another port.
 func likelyPort(project *types.Project, c *candidate, dialed []int) (port int, note string) {
 	service := c.ServiceConfig
-	if match := portSetting.FindStringSubmatch(commandOf(service)); match != nil && portNumber(service, match[1]) != 0 {
-		return portNumber(service, match[1]), ""
+	if flagged := flaggedPort(service); flagged != 0 {
+		return flagged, ""
 	}
 	listed, named := listedPorts(service), environmentPorts(project, service)
 	var usual, set, plain, mentioned []int
@@ -75,6 +80,21 @@ func likelyPort(project *types.Project, c *candidate, dialed []int) (port int, n
 			service.Name, port, named[i].variable, named[i].port)
 	}
 	return port, note
+}
+
+// flaggedPort returns the last port that a flag in a service's command gives to a server, or 0. A script may also run
+// clients, whose flags name the port of another service.
+func flaggedPort(service types.ServiceConfig) (port int) {
+	for _, statement := range statementEnd.Split(strings.ReplaceAll(commandOf(service), "\\\n", " "), -1) {
+		program, _, _ := strings.Cut(shellPrefix.ReplaceAllString(statement, ""), " -")
+		if clientProgram.MatchString(program+" ") || hasWord(program, "basebackup", "isready", "mysqladmin") {
+			continue
+		}
+		for _, match := range portFlag.FindAllStringSubmatch(statement, -1) {
+			port = portNumber(service, match[1]+match[2])
+		}
+	}
+	return port
 }
 
 func common[T comparable](a, b []T) []T {

@@ -74,7 +74,8 @@ func Propose(compose string) (_ Proposal, err error) {
 	if suite {
 		text += suiteKeys(roles)
 	} else {
-		text += p.dataKey(nodesOf(roles, asServer, asWorker)) + clientKey(servers[len(servers)-1], string(source))
+		tested := nodesOf(roles, asServer, asWorker)
+		text += p.dataKey(tested) + clientKey(tested, string(source)) + failoverKey(tested, all)
 	}
 	if !suite && servers[0].store != nil {
 		table += fmt.Sprintf("\n\nNo service looks like a server of your own, so this tests %s itself.", servers[0].systemName())
@@ -120,9 +121,13 @@ func (p *Project) dataKey(nodes []*candidate) string {
 	return "\n# Disk faults affect /data and the image's volumes. To choose other directories:\n# data: [/var/lib/mystore]\n"
 }
 
-func clientKey(server *candidate, source string) string {
-	if server.store != nil && server.store.client != nil {
-		return "\n" + server.store.client(credentials{server.ServiceConfig, source})
+// clientKey returns the key client or database. Replicas copy their accounts, so the primary's settings come first.
+func clientKey(nodes []*candidate, source string) string {
+	if store := nodes[0].store; store != nil && store.client != nil {
+		client := func(c *candidate) string { return store.client(credentials{c.ServiceConfig, source}) }
+		primaries := preferring(nodes, func(c *candidate) bool { return !c.isReplica() && len(common(c.uses, nodes)) == 0 })
+		configured := preferring(primaries, func(c *candidate) bool { return client(c) != client(&candidate{}) })
+		return "\n" + client(configured[len(configured)-1])
 	}
 	return fmt.Sprintf(`
 # REPLACE: how to read and write an integer. A step can use http, redis, sql or run. For other
@@ -131,6 +136,15 @@ client:
   read: {http: "GET /%s/{{.Key}}"}
   write: {http: "PUT /%[1]s/{{.Key}}", body: "{{.Value}}"}
 `, placeholder)
+}
+
+// failoverKey returns the key failover for a primary with replicas that nothing promotes.
+func failoverKey(nodes, all []*candidate) string {
+	promotes := func(c *candidate) bool { return c.mentions(failoverWords) }
+	if store := nodes[0].store; store == nil || !store.fixedPrimary || !slices.ContainsFunc(nodes, (*candidate).isReplica) || slices.ContainsFunc(all, promotes) {
+		return ""
+	}
+	return "\n# No service promotes a replica, so faults do not wait for that.\nfailover: false\n"
 }
 
 func quotedList(items []string) string {

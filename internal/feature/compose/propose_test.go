@@ -3,6 +3,7 @@ package compose
 import (
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -81,5 +82,65 @@ func TestProposalSaysThatItTestsOnlyTheStore(t *testing.T) {
 	got := propose(t, " {db: {image: postgres}, shop: {image: shop, profiles: [full]}}").Roles
 	if !strings.Contains(got, "tests postgres itself") || !strings.Contains(got, "enables them: shop") {
 		t.Error(got)
+	}
+}
+
+func TestProposalForAPrimaryWithReplicas(t *testing.T) {
+	const (
+		primary = "a: {image: postgres, environment: {POSTGRES_USER: app, POSTGRES_PASSWORD: pw, POSTGRES_DB: shop}}"
+		login   = "postgres://app:pw@{{.Address}}/shop"
+		redis   = "a: {image: redis, command: --requirepass pw}, b: {image: redis, command: --replicaof a 6379}"
+	)
+	for _, test := range []struct {
+		services, client string
+		fixed            bool
+	}{
+		{primary + ", b: {image: postgres, command: sh -c 'pg_basebackup -h a; exec postgres'}", login, true},
+		{primary + ", replica: {image: postgres, ports: [5432], environment: {POSTGRES_PASSWORD: other}}", login, true},
+		{primary + ", b: {image: postgres, environment: {POSTGRESQL_MASTER_HOST: a}}", login, true},
+		{primary + ", b: {image: postgres}", login, false},
+		{primary + ", replica: {image: postgres}, pool: {image: pgpool}", login, false},
+		{"a: {image: mysql, environment: {MYSQL_ROOT_PASSWORD_FILE: /pw}}, slave: {image: mysql}", "root:" + placeholder + "@", true},
+		{redis, ":pw@", true},
+		{redis + ", c: {image: redis, command: redis-sentinel /s.conf}", ":pw@", false},
+		{"a: {image: redis}, replica: {image: redis, command: --cluster-enabled yes}", "[SET,", false},
+		{"a: {image: etcd}, replica: {image: etcd}", "/v3/kv/put", false},
+	} {
+		text := string(propose(t, " {"+test.services+"}").Text)
+		if !strings.Contains(text, test.client) || strings.Contains(text, "\nfailover: false") != test.fixed {
+			t.Errorf("%s: want %s, and a fixed primary: %v, in\n%s", test.services, test.client, test.fixed, text)
+		}
+	}
+}
+
+func TestProposedPortFollowsTheServersFlags(t *testing.T) {
+	for command, port := range map[string]string{
+		`postgres -c port=5433`:                                         "5433",
+		`-c fsync=on -cport=5433`:                                       "5433",
+		`postgres -p 5433`:                                              "5433",
+		`postgres -p5433`:                                               "5433",
+		`postgres --port=5000 --port=5433`:                              "5433",
+		`postgres -D /var/lib/psql -p 5433`:                             "5433",
+		`sh -c "exec postgres -c 'port=5433'"`:                          "5433",
+		`sh -c "pg_basebackup --port=5000 && exec postgres -p 5433"`:    "5433",
+		`sh -ec "until pg_isready -p 5000; do sleep 1; done; postgres"`: "5432",
+		`sh -c "postgres & psql -h other -p 5000; wait"`:                "5432",
+		`postgres -c export=5000 -p 2`:                                  "5432",
+	} {
+		text := string(propose(t, "\n  db:\n    image: postgres\n    command: "+command).Text)
+		if !strings.Contains(text, `["db:`+port+`"]`) {
+			t.Errorf("%s: want port %s in\n%s", command, port, text)
+		}
+	}
+}
+
+func TestNamedVolumeOfOneLetter(t *testing.T) {
+	for _, rest := range []string{":/store", ":/store/:rw", ":/store:ro"} {
+		with := func(name string) Proposal {
+			return propose(t, " {db: {image: redis, volumes: ['"+name+rest+"']}}\nvolumes: {"+name+": {}}")
+		}
+		if got, want := with("d"), with("disk"); !reflect.DeepEqual(got, want) {
+			t.Errorf("d%s: got %q and\n%s\nwant %q and\n%s", rest, got.Notes, got.Text, want.Notes, want.Text)
+		}
 	}
 }

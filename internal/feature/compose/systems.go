@@ -20,6 +20,8 @@ type knownSystem struct {
 	port  int      // its default client port
 	// supports is true if it usually stores the metadata of another system.
 	supports bool
+	// fixedPrimary is true if its replicas take over only when a further component promotes them.
+	fixedPrimary bool
 	// client returns the target file's client or database section. It is nil if no step speaks the protocol.
 	client func(credentials) string
 }
@@ -32,10 +34,10 @@ var knownSystems = []knownSystem{
 	{words: []string{"consul"}, port: 8500, supports: true, client: consulClient},
 	{words: []string{"pd"}, port: 2379, supports: true},
 	{words: []string{"sentinel"}, port: 26379, supports: true},
-	{words: []string{"redis", "valkey", "keydb", "dragonfly"}, port: 6379, client: redisClient},
+	{words: []string{"redis", "valkey", "keydb", "dragonfly"}, port: 6379, fixedPrimary: true, client: redisClient},
 	{words: []string{"cockroach", "cockroachdb", "crdb", "roach"}, port: 26257, client: cockroachClient},
-	{words: []string{"postgres", "postgresql", "patroni", "spilo", "postgis", "timescaledb", "pgvector"}, port: 5432, client: postgresClient},
-	{words: []string{"mysql", "mariadb", "galera", "percona"}, port: 3306, client: mysqlClient},
+	{words: []string{"postgres", "postgresql", "patroni", "spilo", "postgis", "timescaledb", "pgvector"}, port: 5432, fixedPrimary: true, client: postgresClient},
+	{words: []string{"mysql", "mariadb", "galera", "percona"}, port: 3306, fixedPrimary: true, client: mysqlClient},
 	{words: []string{"tidb"}, port: 4000, client: mysqlClient},
 	{words: []string{"tikv"}, port: 20160},
 	{words: []string{"kafka", "redpanda"}, port: 9092},
@@ -89,9 +91,14 @@ type credentials struct {
 	source  string // the Compose file's text
 }
 
-// setting returns the first of the environment variables that is set.
+// setting returns the first of the environment variables that is set. The user must supply one that is in a file.
 func (c credentials) setting(names ...string) string {
-	return cmp.Or(xslices.Map(names, func(name string) string { return valueOf(c.service.Environment[name]) })...)
+	return cmp.Or(xslices.Map(names, func(name string) string {
+		if valueOf(c.service.Environment[name+"_FILE"]) != "" {
+			return placeholder
+		}
+		return valueOf(c.service.Environment[name])
+	})...)
 }
 
 // secret returns a password if it is written in the Compose file. One from .env or the environment
@@ -108,8 +115,8 @@ func (c credentials) database(scheme, user, password, name string) string {
 	if password != "" {
 		login = url.UserPassword(user, c.secret(password))
 	}
-	marked := strings.ReplaceAll(login.String(), url.PathEscape(placeholder), placeholder)
-	return fmt.Sprintf("database:\n  url: %q\n", scheme+"://"+marked+"@{{.Address}}/"+url.PathEscape(name))
+	address := scheme + "://" + login.String() + "@{{.Address}}/" + url.PathEscape(name)
+	return fmt.Sprintf("database:\n  url: %q\n", strings.ReplaceAll(address, url.PathEscape(placeholder), placeholder))
 }
 
 func postgresClient(c credentials) string {

@@ -5,9 +5,28 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
+	"strings"
 
+	"github.com/compose-spec/compose-go/v2/format"
 	"github.com/compose-spec/compose-go/v2/types"
 )
+
+// readShortNames corrects the mounts of named volumes of one letter. compose-go takes the letter for a Windows drive,
+// so that d:/data is an anonymous volume, and d:/data:ro a bind mount at "ro".
+func readShortNames(project *types.Project) {
+	for _, service := range project.Services {
+		for i, mount := range service.Volumes {
+			written := strings.TrimPrefix(mount.Source+":"+mount.Target, ":")
+			if path.IsAbs(mount.Target) || strings.Index(written, ":/") != 1 {
+				continue
+			}
+			if named, err := format.ParseVolume("_" + written); err == nil {
+				named.Source, named.Target = written[:1], path.Clean(named.Target)
+				service.Volumes[i] = named
+			}
+		}
+	}
+}
 
 // Older engines cannot mount a part of a volume. Each subpath therefore becomes a volume of its own,
 // which is also mounted at the matching place in every service that mounts a directory above it.
