@@ -176,7 +176,8 @@ func TestMaintenanceGoesToItsRole(t *testing.T) {
 	trial.Target.Roles[0].Maintenance.Compact, trial.Target.Maintenance.Snapshot = only("db"), only("api")
 	recorded, _ := run(t, trial, checker.AsClaimed)
 	hit := xslices.Distinct(xslices.Map(injected(recorded), func(e history.Event) string { return e.Family + " " + e.Role }))
-	if slices.Sort(hit); !slices.Equal(hit, []string{"compact db", "snapshot api"}) {
+	slices.Sort(hit)
+	if !slices.Equal(hit, []string{"compact db", "snapshot api"}) {
 		t.Errorf("got the faults %q", hit)
 	}
 }

@@ -41,7 +41,8 @@ func TestProcessesThatOpenTogetherGetTheirOwnFiles(t *testing.T) {
 		text, _ := os.ReadFile(fmt.Sprint(path, i))
 		got = append(got, string(text))
 	}
-	if slices.Sort(got); err != nil || !slices.Equal(got, want) {
+	slices.Sort(got)
+	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q and the error %v", got, err)
 	}
 }
