@@ -77,3 +77,29 @@ func TestEarlyCheckCountsUnlessItsRepetitionPasses(t *testing.T) {
 		t.Errorf("with a repetition: got %v: %s", got.AsClaimed, got.Why())
 	}
 }
+
+func TestDriverThatFailsAroundAForcedStop(t *testing.T) {
+	for name, test := range map[string]struct {
+		fails time.Duration
+		exits int64
+		want  checker.Conformance
+	}{
+		"after the kill":        {8 * time.Second, 0, checker.Undecided},
+		"before the kill":       {time.Second, 0, checker.NotAsClaimed},
+		"after a graceful stop": {8 * time.Second, 1, checker.NotAsClaimed},
+	} {
+		run := drivenRun(driverrun.Traits{}, func(string, time.Duration) bool { return false })
+		run.Manifest.Roles, run.Manifest.DependencyRoles = map[string]string{"n1": "api", "n2": "db"}, []string{"db"}
+		for i := range run.Events[1:3] {
+			run.Events[1+i].Family, run.Events[1+i].Links = "stop", nil
+		}
+		run.Events[1].Activity = &history.Activity{Counts: map[history.Counter]int64{history.Exits: test.exits}}
+		run.History.Operations = append(run.History.Operations, history.Operation{
+			Process: 100, Kind: history.DriverRun, Key: "verify", Invoke: test.fails, Complete: test.fails + time.Millisecond, Outcome: history.Fail,
+			Input: history.JSON(driverrun.Input{Purpose: driverrun.Load, Checks: true}), Output: history.JSON(driverrun.Output{Failure: "exit status 1"}),
+		})
+		if got := checker.Check(t.Context(), run, checker.Register, checker.Options{}); got.AsClaimed != test.want {
+			t.Errorf("%s: got %v, want %v: %s", name, got.AsClaimed, test.want, got.Why())
+		}
+	}
+}

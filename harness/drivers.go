@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 	"github.com/rashomon-io/rashomon/internal/world/commands"
 )
@@ -156,4 +157,18 @@ func (r *run) collectAssertions(ctx context.Context) error {
 		return host.CollectAssertions(ctx)
 	}
 	return nil
+}
+
+// noteFailedAssertions marks a stop that killed a dependency if an assertion has already failed. Assertions have no times, so
+// only this shows that the kill is not their cause.
+func (r *run) noteFailedAssertions(ctx context.Context, e *history.Event) {
+	if !r.layout.IsForcedStop(*e) {
+		return
+	}
+	if err := r.collectAssertions(ctx); err != nil {
+		r.tell("%v", err)
+	}
+	if r.prober.AssertionFailed(ctx, r.Target.LogFiles) {
+		e.Activity.Counts[marks.AlreadyFailed] = 1
+	}
 }

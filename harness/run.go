@@ -312,6 +312,7 @@ func (r *run) annotate(ctx context.Context, e *history.Event) {
 	if r.drivers != nil {
 		r.firstTraffic()
 	}
+	r.noteFailedAssertions(ctx, e)
 	network, ok := cluster.As[interface{ LongestBackoff() time.Duration }](r.members)
 	if ok && e.Type == history.Heal && r.policy().Needs(guarantee.LongFault) {
 		e.Resumed = e.Time + network.LongestBackoff()

@@ -11,18 +11,14 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // forcedStops returns the graceful stops in which a dependency had to be killed.
 func forcedStops(run *history.Run) []incident.Incident {
-	return xslices.Filter(incident.Until(run.Events, history.Never), func(f incident.Incident) bool {
-		if f.Activity == nil || len(topology.Of(run.Manifest).Tested(f.Nodes)) == len(f.Nodes) {
-			return false
-		}
-		exits, counted := f.Activity.Counts[history.Exits]
-		return counted && exits < int64(len(f.Nodes))
-	})
+	layout := topology.Of(run.Manifest)
+	return xslices.Filter(incident.Until(run.Events, history.Never), func(f incident.Incident) bool { return layout.IsForcedStop(f.Event) })
 }
 
 func describeForcedStop(f incident.Incident) string {
@@ -40,14 +36,23 @@ func forcedStopWarning(run *history.Run) []string {
 }
 
 // LostByDependency returns a sentence if a violation may only show that a dependency lost data when it had to be killed, and
-// otherwise "". That is so if its witness has operations from before and after the kill.
+// otherwise "".
 func LostByDependency(run *history.Run, v anomaly.Violation) string {
 	for _, f := range forcedStops(run) {
-		before := slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Invoke < f.Time })
-		after := slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Complete > f.Time })
-		if before && after {
-			return describeForcedStop(f) + "; data vanished around that restart, which says nothing about the system under test."
+		if spans(v, f) {
+			return fmt.Sprintf("%s. It may have lost data then, so what followed (%s) does not count against the system under test.", describeForcedStop(f), v.Anomaly)
 		}
 	}
 	return ""
+}
+
+// spans reports whether a violation was seen after a forced stop, and may rest on data from before it. Assertions and
+// drivers do not say which data they rest on.
+func spans(v anomaly.Violation, stop incident.Incident) bool {
+	if v.Anomaly == anomaly.AssertionFailed {
+		return stop.Activity.Counts[marks.AlreadyFailed] == 0
+	}
+	before := slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Invoke < stop.Time || o.Kind == history.DriverRun })
+	after := slices.ContainsFunc(v.Witness, func(o history.Operation) bool { return o.Complete > stop.Time })
+	return before && after
 }

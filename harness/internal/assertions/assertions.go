@@ -120,6 +120,13 @@ func (t *Tally) AddError(reason string) {
 	}
 }
 
+// Failed reports whether an always assertion has failed so far. Streams may be written meanwhile.
+func (t *Tally) Failed() bool {
+	t.scanning.Lock()
+	defer t.scanning.Unlock()
+	return t.failed
+}
+
 // Result returns the assertions, ordered by kind and name, and the reasons why some may be missing.
 func (t *Tally) Result() (all []history.Assertion, reasons []string) {
 	for _, a := range t.found {

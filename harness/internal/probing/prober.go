@@ -129,7 +129,8 @@ func (p *Prober) Write(catchUp *history.CatchUp) error {
 	if p.Sampler != nil {
 		probes.Probed, probes.DurableTerm, probes.Samples = true, p.DurableTerm, p.Sampler.Samples()
 	}
-	probes.Assertions, probes.AssertionErrors = p.findAssertions()
+	p.scanAssertions(p.Tally, filepath.Join(p.Dir, history.LogsDir))
+	probes.Assertions, probes.AssertionErrors = p.Tally.Result()
 	if catchUp == nil && len(probes.Assertions)+len(probes.AssertionErrors) == 0 {
 		return nil
 	}
@@ -151,12 +152,26 @@ func (p *Prober) asserters() []string {
 	return xslices.Distinct(all)
 }
 
-// findAssertions scans the nodes' output, and the log files that have been collected.
-func (p *Prober) findAssertions() (found []history.Assertion, reasons []string) {
-	tally := p.Tally
+// AssertionFailed reports whether an assertion is known to have failed so far. It may be called while the nodes run.
+func (p *Prober) AssertionFailed(ctx context.Context, logFiles []string) bool {
+	tally := assertions.NewTally(nil, nil)
+	p.scanAssertions(tally, filepath.Join(p.Dir, history.LogsDir))
+	if len(logFiles) > 0 {
+		copies := filepath.Join(p.Dir, "log-copies")
+		defer os.RemoveAll(copies)
+		for _, node := range p.Members.All() {
+			_ = p.Members.Collect(ctx, node, filepath.Join(copies, node, "data"), logFiles...) // The last collection reports errors.
+		}
+		p.scanAssertions(tally, copies)
+	}
+	return tally.Failed() || p.Tally.Failed()
+}
+
+// scanAssertions scans the nodes' output, and the log files that have been collected, in a directory of logs.
+func (p *Prober) scanAssertions(tally *assertions.Tally, dir string) {
 	for _, node := range p.asserters() {
 		for _, name := range []string{"stderr.log", "stdout.log", "data"} {
-			err := filepath.WalkDir(filepath.Join(p.Dir, history.LogsDir, node, name), func(path string, entry fs.DirEntry, err error) error {
+			err := filepath.WalkDir(filepath.Join(dir, node, name), func(path string, entry fs.DirEntry, err error) error {
 				if err != nil || !entry.Type().IsRegular() {
 					return err
 				}
@@ -170,7 +185,7 @@ func (p *Prober) findAssertions() (found []history.Assertion, reasons []string) 
 				tally.AddError(err.Error())
 			}
 		}
-		for _, path := range logs.AntithesisFiles(filepath.Join(p.Dir, history.LogsDir, node)) {
+		for _, path := range logs.AntithesisFiles(filepath.Join(dir, node)) {
 			file, err := os.Open(path)
 			if err == nil {
 				err = errors.Join(tally.ScanAntithesis(node, file), file.Close())
@@ -180,5 +195,4 @@ func (p *Prober) findAssertions() (found []history.Assertion, reasons []string) 
 			}
 		}
 	}
-	return tally.Result()
 }

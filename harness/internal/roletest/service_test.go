@@ -13,11 +13,13 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/assert"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
@@ -49,6 +51,8 @@ const (
 	supervised = "supervised" // servers have a restart policy
 	lingers    = "lingers"    // the store saves the counter only when it stops, which takes 15 s
 	patient    = "patient"    // it may take a minute for that
+	asserts    = "asserts"    // servers assert that the counter never shrinks
+	mistaken   = "mistaken"   // they fail another assertion when they start
 )
 
 const (
@@ -175,6 +179,9 @@ func (s service) runStore(ctx context.Context, e cluster.Env) error {
 }
 
 func (s service) runServer(ctx context.Context, e cluster.Env, called func(error)) error {
+	assertions := assert.New(e.Log)
+	assertions.Always(!s.has(mistaken), "the server is configured")
+	var highest atomic.Int64
 	return serve(ctx, e, e.Place.Listen, func(delta string) string {
 		if delta == "ping" {
 			return "pong"
@@ -184,9 +191,14 @@ func (s service) runServer(ctx context.Context, e cluster.Env, called func(error
 		call := func() (string, error) {
 			return ask(ctx, e.Network.Dial, e.Place.Public["n1"][storePort], e.Place.Node+" "+delta)
 		}
+		seen := highest.Load()
 		reply, err := call()
 		if err != nil && s.has(retry) {
 			reply, err = call()
+		}
+		if sum, unread := strconv.ParseInt(reply, 10, 64); unread == nil && s.has(asserts) {
+			assertions.Always(sum >= seen, "the counter grows")
+			highest.Store(sum)
 		}
 		called(err)
 		switch {

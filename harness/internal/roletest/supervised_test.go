@@ -176,12 +176,3 @@ func TestSupervisionShortensNoFault(t *testing.T) {
 		}
 	}
 }
-
-func TestDependencyThatIsSlowToStop(t *testing.T) {
-	run(t, newTrial(t, "lingers patient", "stop:role=db"), checker.AsClaimed)
-	run(t, newTrial(t, "lingers patient", "kill:role=db"), checker.NotAsClaimed)
-	_, result := run(t, newTrial(t, "lingers", "stop:role=db"), checker.Undecided)
-	if why := result.Why(); !strings.Contains(why, "db did not stop within its grace period") {
-		t.Errorf("got %q", why)
-	}
-}

@@ -1,7 +1,11 @@
 // Package marks records and recognizes the facts that the formats of a run have no field for.
 package marks
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+)
 
 // refusal follows the cause in the reason of a fault that was refused. Stored runs depend on this text.
 const refusal = ": unsupported operation"
@@ -22,6 +26,9 @@ func Refusal(reason string) (cause string, refused bool) {
 
 // Reset is the mode of a lost reply whose connection was reset at once.
 const Reset = "reset"
+
+// AlreadyFailed is 1 in the event of a stop that killed a dependency, if an assertion had failed by then.
+const AlreadyFailed history.Counter = "already_failed"
 
 // These are the modes of a history.Crash that was an ordinary exit.
 const (

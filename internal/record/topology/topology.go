@@ -59,6 +59,15 @@ func (t Topology) Tested(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), t.IsDependency)
 }
 
+// IsForcedStop reports whether an event is a graceful stop in which a dependency had to be killed.
+func (t Topology) IsForcedStop(e history.Event) bool {
+	if e.Activity == nil || !slices.ContainsFunc(e.Nodes, t.IsDependency) {
+		return false
+	}
+	exits, counted := e.Activity.Counts[history.Exits]
+	return counted && exits < int64(len(e.Nodes))
+}
+
 // With returns those of the nodes that have the role.
 func (t Topology) With(role string, nodes []string) []string {
 	return xslices.Filter(nodes, func(node string) bool { return t.Roles[node] == role })
