@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/supervise"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
@@ -98,7 +99,8 @@ func (w *watch) crashed(node cluster.Node, status string) {
 	w.supervise(&event)
 	if layout := w.trial.layout; layout.IsDependency(node) && !layout.IsDriver(node) && !mayBeAllowed(event) {
 		last := w.trial.secrets.Mask(strings.Join(append([]string{status}, told...), " | "))
-		w.lost(node, fmt.Sprintf("exited by itself (%s); its role %s is a dependency, so that says nothing about the system under test", last, layout.Roles[node]))
+		w.lost(node, fmt.Sprintf("exited by itself (%s)%s; its role %s is a dependency, so that says nothing about the system under test",
+			last, incident.StaysDown(event), layout.Roles[node]))
 		return
 	}
 	if mayBeAllowed(event) {

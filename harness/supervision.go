@@ -40,6 +40,8 @@ func (w *watch) supervise(crash *history.Event) {
 	case w.supervisor.Restart(node, crash.Detail):
 		crash.Mode, crash.Needs = marks.Restarted, needs
 		return
+	case w.supervisor.Exhausted(node):
+		crash.Mode = marks.Exhausted
 	case len(needs) > 0 && !w.supervisor.HasPolicy(node):
 		crash.Mode, crash.Needs = marks.Unsupervised, needs
 	}

@@ -226,7 +226,7 @@ const (
 	// one that hits single processes. Detail is how, such as "exit status 2";
 	// Reason the last lines of its log or, if there is a panic among them, the lines
 	// from there on. Mode is "restarted" if the node's restart policy covered the exit, and "unsupervised" if a
-	// policy could have. Both have Needs.
+	// policy could have. Both have Needs. It is "exhausted" if the policy's restarts were used up.
 	Crash EventType = "crash"
 	// Logged: a log of the one of Nodes has a line that matches one of the
 	// target's patterns. Detail is the file, within the run directory's logs/, where

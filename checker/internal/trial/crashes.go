@@ -55,6 +55,7 @@ func (x exits) violations(run *history.Run, name anomaly.Name, crashes []history
 		if e.Detail != "" {
 			text += " with " + e.Detail
 		}
+		text += incident.StaysDown(own...)
 		before := e.Time - 1
 		faults := sentence.Faults(run, sentence.Span{From: before, To: before}, node)
 		text += faults

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
@@ -100,7 +101,8 @@ func (x exits) loops(run *history.Run) []anomaly.Violation {
 // gaps returns a sentence if a dependency has exited for no reason.
 func (x exits) gaps() []string {
 	return xslices.Map(x.untested[:min(len(x.untested), 1)], func(e history.Event) string {
-		return fmt.Sprintf("The dependency %s exited by itself at %s (%s), which says nothing about the system under test.", e.Nodes[0], sentence.Seconds(e.Time), e.Detail)
+		return fmt.Sprintf("The dependency %s exited by itself at %s (%s)%s, which says nothing about the system under test.",
+			e.Nodes[0], sentence.Seconds(e.Time), e.Detail, incident.StaysDown(e))
 	})
 }
 

@@ -49,6 +49,7 @@ const (
 	tires      = "tires"      // they exit after some requests
 	poisoned   = "poisoned"   // once one has exited, it does so at each start
 	supervised = "supervised" // servers have a restart policy
+	limited    = "limited"    // that policy allows one restart
 	lingers    = "lingers"    // the store saves the counter only when it stops, which takes 15 s
 	patient    = "patient"    // it may take a minute for that
 	asserts    = "asserts"    // servers assert that the counter never shrinks

@@ -37,6 +37,9 @@ func (s service) serverProgram() cluster.Program {
 	if s.has(supervised) {
 		program.Restart = "on-failure"
 	}
+	if s.has(limited) {
+		program.Restart += ":1"
+	}
 	return program
 }
 
@@ -97,6 +100,7 @@ func TestExitsThatNoPolicyAllows(t *testing.T) {
 		{"exits panics supervised", "stop:role=db", anomaly.NodeCrashed, "panic: no store"},
 		{"tires supervised", "none", anomaly.NodeCrashed, "does not allow this exit"},
 		{"tires supervised", "partition:role=api:to=api", anomaly.NodeCrashed, "does not allow this exit"},
+		{"exits supervised limited", "stop:role=db", anomaly.NodeCrashed, "had used up the restarts"},
 		{"exits poisoned supervised", "stop:role=db", anomaly.NoRecovery, "exited"},
 	} {
 		t.Run(string(test.service)+" "+test.faults, func(t *testing.T) {

@@ -96,6 +96,12 @@ func (s *Cluster) Configure(node cluster.Node, program cluster.Program) {
 // HasPolicy reports whether the node has a restart policy.
 func (s *Cluster) HasPolicy(node cluster.Node) bool { return s.unit(node).policy.Limit > 0 }
 
+// Exhausted reports whether the node has had all the restarts that its policy allows.
+func (s *Cluster) Exhausted(node cluster.Node) bool {
+	u := s.unit(node)
+	return u.policy.Limit > 0 && u.restarts >= u.policy.Limit
+}
+
 // Abandon leaves a node down after an exit, until the trial starts it.
 func (s *Cluster) Abandon(node cluster.Node) { s.update(node, func(u *unit) { u.abandoned = true }) }
 

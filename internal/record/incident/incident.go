@@ -113,6 +113,14 @@ func (f Incident) Victims() []string {
 	return all
 }
 
+// StaysDown returns a clause after a comma if one of a node's exits has ended its restarts, and otherwise "".
+func StaysDown(exits ...history.Event) string {
+	if !slices.ContainsFunc(exits, func(e history.Event) bool { return e.Mode == marks.Exhausted }) {
+		return ""
+	}
+	return ", and stayed down because it had used up the restarts that its policy allows"
+}
+
 // period returns when the incident was active, or only its beginning if it is a point in time.
 func (f Incident) period(point bool) string {
 	switch {

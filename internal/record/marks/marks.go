@@ -34,4 +34,5 @@ const AlreadyFailed history.Counter = "already_failed"
 const (
 	Restarted    = "restarted"    // by the node's restart policy
 	Unsupervised = "unsupervised" // the node has no policy
+	Exhausted    = "exhausted"    // its policy allows no further restart
 )
