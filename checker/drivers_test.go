@@ -1,6 +1,7 @@
 package checker_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -100,6 +101,23 @@ func TestDriverThatFailsAroundAForcedStop(t *testing.T) {
 		})
 		if got := checker.Check(t.Context(), run, checker.Register, checker.Options{}); got.AsClaimed != test.want {
 			t.Errorf("%s: got %v, want %v: %s", name, got.AsClaimed, test.want, got.Why())
+		}
+	}
+}
+
+func TestLoadInTheBackground(t *testing.T) {
+	for ends, want := range map[time.Duration]checker.Conformance{time.Second: checker.Undecided, 9 * time.Second: checker.AsClaimed} {
+		run, traits := drivenRun(driverrun.Traits{}, func(string, time.Duration) bool { return false }), driverrun.Traits{Background: true}
+		run.History.Operations = []history.Operation{
+			{Kind: history.DriverRun, Key: "entry point", Complete: ends, Outcome: history.OK, Input: history.JSON(driverrun.Input{Purpose: driverrun.Load, Traits: traits})},
+			{
+				Process: 1, Kind: history.DriverRun, Key: "assertions", Invoke: 10 * time.Second, Complete: 11 * time.Second, Outcome: history.OK,
+				Input: history.JSON(driverrun.Input{Purpose: driverrun.Check, Checks: true, Traits: traits}),
+			},
+		}
+		got := checker.Check(t.Context(), run, checker.Register, checker.Options{})
+		if got.AsClaimed != want || !strings.Contains(got.Caveats.String(), "may have stalled") {
+			t.Errorf("it ends at %v: got %v with the caveats %q, want %v: %s", ends, got.AsClaimed, got.Caveats, want, got.Why())
 		}
 	}
 }

@@ -13,7 +13,7 @@ func TestEntryPointSuiteInDocker(t *testing.T) {
 
 func TestEntryPointSuiteInSimulation(t *testing.T) {
 	testtier.Nightly(t, "simulates images")
-	checkEntryPoint(t, "sim", "patient", "resends", "idle")
+	checkEntryPoint(t, "sim", "patient", "resends", "idle", "stalls", "quits")
 }
 
 // checkEntryPoint finds a bug that only a fault of the workload's own link shows.
@@ -24,6 +24,8 @@ func checkEntryPoint(t *testing.T, world string, modes ...string) {
 	line := "run -v entrypoint/faulttest.yaml --seed 1 --warmup 500ms --duration 2s --recovery 1s --nemesis latency:all:delay=200ms:for=always --world " + world
 	want := map[string]string{
 		"patient": "PASS: the drivers' own checks",
+		"stalls":  "INCONCLUSIVE.*sent nothing",
+		"quits":   "INCONCLUSIVE",
 		"resends": "applied once.*FAIL: .*assertion failed",
 		"idle":    "INCONCLUSIVE.*no assertion of",
 	}

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -43,8 +44,12 @@ func EffortOfDrivers(run *history.Run, runs []driverrun.Run) (vacuous string, ca
 	if policy.Of(run.Manifest.Claim).Available() != "" && !load.Pinned {
 		note("the load cannot show whether the system is available without some nodes")
 	}
-	coverage := eventsOf(run, history.Coverage)
-	if len(eventsOf(run, history.Inject)) == 0 || len(coverage) == 0 || coverage[0].Activity == nil {
+	coverage, faults := eventsOf(run, history.Coverage), eventsOf(run, history.Inject)
+	if len(faults) > 0 && slices.ContainsFunc(runs, func(d driverrun.Run) bool { return d.Background }) {
+		note("the workload is an entry point, so it may have stalled or ended without testing the faults and the recovery")
+		return cmp.Or(endedBefore(runs, faults[0]), NoFault(run)), caveats
+	}
+	if len(faults) == 0 || len(coverage) == 0 || coverage[0].Activity == nil {
 		return NoFault(run), caveats
 	}
 	if !load.Everywhere && !run.Manifest.LeaderOnly && xslices.Count(run.Nodes(), topology.Of(run.Manifest).Serves) > 1 {
@@ -57,4 +62,12 @@ func EffortOfDrivers(run *history.Run, runs []driverrun.Run) (vacuous string, ca
 		return "The load connected to no node from the first fault onward. Make every run send requests; go test needs -count=1 for that.", caveats
 	}
 	return NoFault(run), caveats
+}
+
+// endedBefore returns a sentence if a load in the background had ended before a fault, and otherwise "".
+func endedBefore(runs []driverrun.Run, fault history.Event) string {
+	if !slices.ContainsFunc(runs, func(d driverrun.Run) bool { return d.Purpose == driverrun.Load && d.Complete <= fault.Time }) {
+		return ""
+	}
+	return "The workload had exited before the first fault. Make it run for longer."
 }

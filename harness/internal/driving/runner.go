@@ -105,6 +105,7 @@ func New(ctx context.Context, source drivers.Source, c Config) (_ *Runner, err e
 	if err != nil {
 		return nil, err
 	}
+	r.Background = r.plan.Background
 	var expected strings.Builder
 	for _, name := range r.plan.Expected {
 		expected.WriteString(assertion(name, false))

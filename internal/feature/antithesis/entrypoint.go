@@ -17,17 +17,21 @@ import (
 )
 
 const (
-	// exitPoll is the time between two looks at whether the workload still runs.
+	// exitPoll is the time between two looks at whether the workload still runs or sends.
 	exitPoll = 100 * time.Millisecond
+	// maxSilence is how long a workload may take to send anything after the recovery phase.
+	maxSilence = time.Minute
 	// unlimited is the timeout of a driver that the end of the trial interrupts.
 	unlimited = 365 * 24 * time.Hour
 )
 
 // entryPointPlan is the plan of a suite without test commands, whose workload has started with its container. Failed
-// assertions count as in any trial, so the check only requires a sign that the workload has observed something.
+// assertions count as in any trial, so the check only requires signs that the workload has observed something, and has not
+// stalled.
 func (s Suite) entryPointPlan(c cluster.Cluster) drivers.Plan {
-	plan := drivers.Plan{Interrupts: true}
-	workload := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return s.Role != "" && c.Role(node) == s.Role })
+	plan := drivers.Plan{Interrupts: true, Background: true}
+	nodes := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return s.Role != "" && c.Role(node) == s.Role })
+	workload := nodes
 	switch {
 	case len(workload) > 0: // The faults end with it.
 		follow := func(ctx context.Context, _ drivers.Call) error {
@@ -47,18 +51,50 @@ func (s Suite) entryPointPlan(c cluster.Cluster) drivers.Plan {
 		} else if !observed {
 			return drivers.Undecided(fmt.Sprintf("no assertion of %s held, and no container has an executable test command in %s", strings.Join(workload, " or "), Dir))
 		}
-		return nil
+		return awaitTraffic(ctx, c, nodes, min(maxSilence, s.Timeout/2))
 	}
 	plan.Check = &drivers.Driver{Name: "assertions", Run: check, Timeout: s.Timeout, Checks: true, Contained: true}
 	return plan
 }
 
+func isRunning(c cluster.Cluster, nodes []cluster.Node) bool {
+	return slices.ContainsFunc(nodes, func(node cluster.Node) bool { return c.State(node) != cluster.Exited })
+}
+
 func awaitExit(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) {
-	for slices.ContainsFunc(nodes, func(node cluster.Node) bool { return c.State(node) != cluster.Exited }) {
+	for isRunning(c, nodes) {
 		if !concurrently.Sleep(ctx, exitPoll) {
 			return
 		}
 	}
+}
+
+// awaitTraffic returns an error if nodes that have used their links neither do so again in time, nor exit. Assertions
+// cannot show that, because an SDK reports only the first pass of each.
+func awaitTraffic(ctx context.Context, c cluster.Cluster, nodes []cluster.Node, patience time.Duration) error {
+	before, deadline := packetsFrom(ctx, c, nodes), time.Now().Add(patience)
+	for before > 0 && isRunning(c, nodes) && packetsFrom(ctx, c, nodes) <= before {
+		if !concurrently.Sleep(ctx, exitPoll) || time.Now().After(deadline) {
+			return drivers.Undecided(fmt.Sprintf("the workload (%s) sent nothing for %v after the faults, so it hangs or is idle; if it has finished, make it exit with status 0",
+				strings.Join(nodes, ", "), patience))
+		}
+	}
+	return nil
+}
+
+// packetsFrom returns how many packets the nodes have sent to other nodes, or 0 if that is unknown.
+func packetsFrom(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) (packets int64) {
+	metered, ok := cluster.As[cluster.Metered](c)
+	if !ok || len(nodes) == 0 {
+		return 0
+	}
+	activity, _ := metered.Activity(ctx) // The harness reports counters that cannot be read.
+	for link, usage := range activity.Links {
+		if slices.Contains(nodes, link.From) && !link.OfClients() {
+			packets += usage.Total
+		}
+	}
+	return packets
 }
 
 // isObservation reports whether a line has an assertion that was evaluated and held, other than the Go SDK's own.

@@ -52,8 +52,10 @@ type Input struct {
 	Traits
 }
 
-// Traits are what the runs before the trial have shown of a repeated load.
+// Traits describe the load. Most are what the runs before the trial have shown of a repeated one.
 type Traits struct {
+	// Background means that it has started with the cluster, and reports no outcomes.
+	Background bool `json:"background,omitempty"`
 	// Quick means that it ends so often that its outcomes show when the system serves.
 	Quick bool `json:"quick,omitempty"`
 	// Everywhere means that it has worked at each of several nodes.

@@ -45,6 +45,8 @@ type Plan struct {
 	Interrupts bool
 	// Expected names drivers that should succeed in some trial.
 	Expected []string
+	// Background means that the load has started with the cluster, and reports no outcomes.
+	Background bool
 }
 
 // A Driver is a command or a function.
