@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -45,6 +46,45 @@ func TestOneKindOfRequestMustRecover(t *testing.T) {
 				}
 				recorded, result := run(t, s, func(trial *harness.Trial) { trial.Target.Claim.Guarantees = c.claim })
 				expectOutcome(t, recorded, result, c.want, c.says)
+			})
+		})
+	}
+}
+
+func TestFailureAfterMaintenanceIsNotCalledFaultless(t *testing.T) {
+	for name, c := range map[string]struct {
+		broken []string
+		took   time.Duration // by the later compactions; one that takes time ends a period without active faults
+		says   string
+	}{
+		"after the faults":   {[]string{"write", "cas"}, 0, "n2 did not recover in the 5.000 s after the faults were healed"},
+		"between the faults": {[]string{"cas"}, time.Millisecond, "while all nodes were running"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var compactions atomic.Int64
+				s := &store{}
+				s.around = func(_ context.Context, node, kind string, do func()) error {
+					if node == "n2" && slices.Contains(c.broken, kind) && compactions.Load() > 0 {
+						return errors.New("the revision has been compacted")
+					}
+					do()
+					return nil
+				}
+				schedule, err := nemesis.Parse("compact", 0)
+				if err != nil {
+					t.Fatal(err)
+				}
+				recorded, result := run(t, s, func(trial *harness.Trial) {
+					trial.Nemesis, trial.Duration, trial.Timeouts.Recovery = schedule, 30*time.Second, 5*time.Second
+					trial.Target.Maintenance.Compact = func(context.Context, cluster.Cluster, cluster.Node) error {
+						if compactions.Add(1) > 15 {
+							time.Sleep(c.took)
+						}
+						return nil
+					}
+				})
+				expectOutcome(t, recorded, result, checker.NotAsClaimed, c.says)
 			})
 		})
 	}

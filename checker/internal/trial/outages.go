@@ -45,7 +45,8 @@ func (r *recovery) checkOutages() {
 			return
 		}
 		if lapse, found := longLapse(run, w.Within(service.Span{To: end}), limit); found && w.To < end {
-			add("", min(lapse.Last.From, w.To-1), describeKind(lapse, fmt.Sprintf(" in the %v without faults before %s", limit, sentence.Seconds(w.To))))
+			when := fmt.Sprintf(" in the %v before %s, while all nodes were running and all links were up", limit, sentence.Seconds(w.To))
+			add("", min(lapse.Last.From, w.To-1), describeKind(lapse, when))
 			return
 		}
 	}

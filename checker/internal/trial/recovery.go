@@ -184,7 +184,7 @@ func (r *recovery) checkGroup(l service.Lapse) {
 	if l.NeverDemoted {
 		text += "; all nodes like it had accepted updates, so it is no demoted primary"
 	}
-	r.violate("%s did not recover in %s without faults: it %s", l.Node, sentence.Seconds(r.wait.Took), text)
+	r.violate("%s did not recover%s: it %s", l.Node, r.when(), text)
 }
 
 // checkKind checks one kind of request, or one driver, that has kept failing.
