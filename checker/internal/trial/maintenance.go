@@ -12,7 +12,7 @@ import (
 func (f *familyCoverage) coverMaintenance(family history.Family, nodes int64) {
 	if family.Name == history.FamilyStop.Name {
 		exits := f.effects[history.Exits]
-		f.Detail = fmt.Sprintf("%s exited on SIGTERM, %d had to be killed", plural.Count(exits, "node"), nodes-exits)
+		f.Detail = fmt.Sprintf("%s exited on the stop signal, %d had to be killed", plural.Count(exits, "node"), nodes-exits)
 		if exits == 0 {
 			f.Reach = counts.NoEffect
 		}
