@@ -254,7 +254,7 @@ func (f *file) validate() error {
 	if _, err := f.withSettings(cluster.Place{}); err != nil {
 		return err
 	}
-	if err := cmp.Or(f.roles.Validate(), f.Trial.validate(), f.validateRequestFields(), f.validateSteps(), f.validateDrivers(), f.validateWorld()); err != nil {
+	if err := cmp.Or(f.Trial.validate(), f.validateRequestFields(), f.validateSteps(), f.validateDrivers(), f.validateWorld()); err != nil {
 		return err
 	}
 	if _, err := f.clientCommand(f.chosen, f.example().Settings); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
 )
@@ -56,7 +57,13 @@ func (f *file) namesProgram() bool { return f.inherit(role{}).namesProgram() || 
 
 // validateRoles checks the roles, and sets f.inherited.
 func (f *file) validateRoles() error {
+	if err := validatePolicies(f.Restart, f.StopSignal, f.StopGracePeriod); err != nil {
+		return err
+	}
 	for _, r := range f.Roles {
+		if err := validatePolicies(r.Restart, r.StopSignal, r.StopGracePeriod); err != nil {
+			return fmt.Errorf("roles: %s: %w", r.Name, err)
+		}
 		switch {
 		case r.Count < 0 || r.Count > harness.MaxNodes:
 			return fmt.Errorf("roles: %s: count: %d is out of range (want 1 to %d)", r.Name, r.Count, harness.MaxNodes)
@@ -71,6 +78,20 @@ func (f *file) validateRoles() error {
 		return errors.New("every role has its own program, so the file's program, go, image, args, build-flags, files, init and data would apply to no node; move them into a role")
 	}
 	f.inherited = description.Each(f.Roles, f.inherit)
+	return nil
+}
+
+// validatePolicies returns an error that begins with its key, so that it gets that key's line.
+func validatePolicies(restart, signal word, grace duration) error {
+	if err := runpolicy.Validate(string(restart), "", 0); err != nil {
+		return fmt.Errorf("restart: %w", err)
+	}
+	if err := runpolicy.Validate("", string(signal), 0); err != nil {
+		return fmt.Errorf("stop-signal: %w", err)
+	}
+	if err := runpolicy.Validate("", "", time.Duration(grace)); err != nil {
+		return fmt.Errorf("stop-grace-period: %w", err)
+	}
 	return nil
 }
 

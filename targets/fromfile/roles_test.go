@@ -71,6 +71,9 @@ func TestRolesChooseTheWorld(t *testing.T) {
 func TestInvalidRoles(t *testing.T) {
 	for keys, want := range map[string]string{
 		"roles: [{name: db, program: [a]}, {name: api}]":                       `missing key "program"`,
+		"program: [a]\nrestart: often\nroles: [{name: db}]":                    ":4:1: restart: invalid",
+		"roles:\n- {name: db, program: [a], stop-signal: HALT}":                ":3:1: roles: db: stop-signal: invalid",
+		"program: [a]\nstop-grace-period: 1h":                                  ":4:1: stop-grace-period: invalid",
 		"program: [a]\nroles: [{name: db, program: [b]}]":                      "would apply to no node",
 		"roles: [{name: db, program: [a], count: -1}]":                         "db: count: -1 is out of range",
 		"roles: [{name: db, program: [a], count: 9223372036854775807}]":        "out of range",
