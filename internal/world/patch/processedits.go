@@ -116,8 +116,8 @@ var processEdits = slices.Concat(systemEdits, []edit{
 
 	// Each process has its own copy of global semaphores and HTTP connection pools.
 	{"runtime/proc.go", "		doInit(m.inittasks)\n", "		getg().process = &simInit; doInit(m.inittasks); getg().process = nil\n"},
-	epilogue("runtime/chan.go", "	elemsize uint16", "semaphore bool; serial uintptr"),
-	epilogue("runtime/chan.go", "	c.dataqsiz = uint(size)", "c.semaphore, c.serial = simIsSemaphore(c), simChannelSerial()"),
+	epilogue("runtime/chan.go", "	elemsize uint16", "semaphore, signal bool; serial uintptr"),
+	epilogue("runtime/chan.go", "	c.dataqsiz = uint(size)", "c.semaphore, c.signal, c.serial = simIsSemaphore(c), simIsSignal(c), simChannelSerial()"),
 	prologue("runtime/chan.go", "func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool", "c = simChannel(c)"),
 	prologue("runtime/chan.go", "func chanrecv(c *hchan, ep unsafe.Pointer, block bool) (selected, received bool)", "c = simChannel(c)"),
 	prologue("runtime/chan.go", "func closechan(c *hchan)", "c = simChannel(c)"),
@@ -126,6 +126,10 @@ var processEdits = slices.Concat(systemEdits, []edit{
 	{"net/http/transport.go", "\ntype Transport struct {", "\ntype Transport struct { simTransport"},
 	prologue("net/http/transport.go", "func (t *Transport) roundTrip(req *Request) (_ *Response, err error)", "t = t.simOwn()"),
 	prologue("net/http/transport.go", "func (t *Transport) CloseIdleConnections()", "t = t.simOwn()"),
+
+	// Virtual time passes while a goroutine waits for a global signal.
+	epilogue("runtime/chan.go", "	reason := waitReasonChanReceive", "if c.signal && gp.bubble != nil { reason = waitReasonSynctestChanReceive }"),
+	{"runtime/select.go", "			allSynctest = false\n", "			allSynctest = allSynctest && cas.c.signal\n"},
 
 	// Nothing else that belongs to the real process affects a node.
 	epilogue("runtime/synctest.go", "beginTurns(gp)", "simBubbles++; defer func() { simBubbles-- }()"),

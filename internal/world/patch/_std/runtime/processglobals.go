@@ -46,6 +46,13 @@ func simIsSemaphore(c *hchan) bool {
 	return getg().process == &simInit && c.dataqsiz > 0 && c.elemsize <= 1
 }
 
+// simIsSignal reports whether a new channel looks like a global one that is only ever closed, such as the Done channel of
+// a context that never ends. Channels that carry values may be served by a goroutine outside the bubble, for which
+// virtual time must wait.
+func simIsSignal(c *hchan) bool {
+	return getg().process == &simInit && c.dataqsiz == 0 && c.elemsize == 0
+}
+
 // A simSemaphore is a process's own copy of a global semaphore. With one shared channel, a dead
 // process would never return its tokens, and waiting for a token would stop virtual time.
 type simSemaphore struct{ global, own *hchan }
