@@ -140,6 +140,8 @@ func (p *player) free(f fault) (free []cluster.Node, err error) {
 	for _, node := range f.hit.Nodes {
 		state, suffers := p.stage.Cluster.State(node), p.suffers(node, f)
 		switch {
+		case state == cluster.Paused && f.ordered && f.family.does().Halts && f.family.Ends && f.processes == "":
+			free = append(free, node)
 		case state != cluster.Running:
 			states = append(states, describeState(node, state))
 		case suffers != "":
@@ -147,6 +149,9 @@ func (p *player) free(f fault) (free []cluster.Node, err error) {
 		default:
 			free = append(free, node)
 		}
+	}
+	if f.ordered && len(states) > 0 {
+		return nil, errors.New(strings.Join(states, ", "))
 	}
 	if len(free) == 0 {
 		return nil, errors.New("no node is available for this fault: " + strings.Join(states, ", "))

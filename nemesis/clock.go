@@ -23,7 +23,7 @@ var clock = Family{
 	Needs:  []cluster.Fault{cluster.ClockFault},
 	Shapes: Roles(),
 	Modes: []Mode{
-		{Name: "jump", Doc: "move a clock forward or back by 0.5 s to 10 years, usually by seconds", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Offset: jump(rng)}) }},
+		{Name: jumpMode, Doc: "move a clock forward or back by 0.5 s to 10 years, usually by seconds", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Offset: jump(rng)}) }},
 		{Name: "drift", Doc: "make a clock run 1 to 20% fast or slow", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Drift: drift(rng)}) }},
 		{Name: "strobe", Doc: "toggle a clock between the right and a wrong time every 10 to 500 ms", Draw: func(rng *rand.Rand) Effect {
 			return wrong(cluster.Clock{
@@ -33,6 +33,16 @@ var clock = Family{
 		}},
 		{Name: "mixed", Doc: "make a clock both jump and drift", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Offset: jump(rng), Drift: drift(rng)}) }},
 	},
+}
+
+const jumpMode = "jump"
+
+// validateOffset rejects offset= where it would have no effect.
+func (p pick) validateOffset() error {
+	if p.offset != 0 && (p.family != &clock || len(p.modes) == 0) {
+		return errors.New("offset= applies only to a clock that jumps")
+	}
+	return nil
 }
 
 func wrong(c cluster.Clock) Effect { return Effect{Clock: c} }

@@ -169,6 +169,7 @@ type fault struct {
 	leaderless bool           // the shape would have aimed at the leader, or spared it, and there is none, ever
 	background bool           // it runs beside the faults that take turns; see pick.inBackground
 	quick      bool           // nothing may delay its heal
+	ordered    bool           // by a step of a scenario, so it must hit all of its victims
 	Effect
 
 	counts map[history.Counter]int64 // see Hit.counts

@@ -117,13 +117,16 @@ func (w *watch) begin(ctx context.Context, stage harness.Stage) (end func()) {
 	if len(w.patterns) == 0 {
 		return func() {}
 	}
-	return concurrently.Start(ctx, func(ctx context.Context) { stage.Lines(ctx, w.see) })
+	return concurrently.Start(ctx, func(ctx context.Context) { stage.Lines(ctx, w.reportingTo(w)) })
 }
 
-func (w *watch) see(node cluster.Node, line string) {
-	for m, pattern := range w.patterns {
-		if (m.Node == "" || m.Node == node) && pattern.MatchString(line) {
-			w.report(m, sighting{node: node, line: strings.ToValidUTF8(line[:min(len(line), keptLine)], ""), at: time.Now()})
+// reportingTo returns a function that matches a line against the patterns of w, and reports it to the other watch.
+func (w *watch) reportingTo(other *watch) func(cluster.Node, string) {
+	return func(node cluster.Node, line string) {
+		for m, pattern := range w.patterns {
+			if (m.Node == "" || m.Node == node) && pattern.MatchString(line) {
+				other.report(m, sighting{node: node, line: strings.ToValidUTF8(line[:min(len(line), keptLine)], ""), at: time.Now()})
+			}
 		}
 	}
 }

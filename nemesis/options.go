@@ -24,6 +24,7 @@ type options struct {
 	every  time.Duration // every=: the mean time between faults, apart from the schedule's interval
 	after  time.Duration // after=: the longest wait after a log trigger; in a fault, the actual wait
 	delay  time.Duration // delay=: the mean delay of a latency fault
+	offset time.Duration // offset=: how far a clock jumps; it is negative for a jump back
 
 	writes   int           // writes=: a stall or cut begins at one of this many writes
 	quiet    time.Duration // quiet=: only writes after this much silence on their connection count
@@ -33,7 +34,7 @@ type options struct {
 // cutOptions removes the options from FAMILY[:SHAPE][:MODE][:OPTION…][@PROCESS].
 func cutOptions(word string) (rest string, o options, err error) {
 	head, process, hasProcess := strings.Cut(word, "@")
-	fields := map[string]*time.Duration{"for": &o.length, "every": &o.every, "after": &o.after, "delay": &o.delay, "quiet": &o.quiet, "failover": &o.failover}
+	fields := map[string]*time.Duration{"for": &o.length, "every": &o.every, "after": &o.after, "delay": &o.delay, "quiet": &o.quiet, "failover": &o.failover, "offset": &o.offset}
 	var kept []string
 	for i, part := range strings.Split(head, ":") {
 		key, value, isPair := strings.Cut(part, "=")
@@ -50,6 +51,10 @@ func cutOptions(word string) (rest string, o options, err error) {
 			kept = append(kept, part)
 		case *field != 0:
 			return "", o, fmt.Errorf("%s= is given twice", key)
+		case key == "offset":
+			if o.offset, err = parseOffset(value); err != nil {
+				return "", o, err
+			}
 		case part == "for=always":
 			*field = forever
 		default:
@@ -64,6 +69,19 @@ func cutOptions(word string) (rest string, o options, err error) {
 		rest += "@" + process
 	}
 	return rest, o, nil
+}
+
+func parseOffset(text string) (time.Duration, error) {
+	const maxOffset = 10 * 365 * 24 * time.Hour
+	size, back := strings.CutPrefix(text, "-")
+	offset, err := timespan.Parse(size)
+	if err != nil || offset <= 0 || offset > maxOffset {
+		return 0, errors.New("offset= needs a duration of at most 10 years, such as 5s or -1h")
+	}
+	if back {
+		return -offset, nil
+	}
+	return offset, nil
 }
 
 // validateOptions rejects options that would have no effect.
@@ -94,6 +112,9 @@ func (f *fault) applyOptions(rng *rand.Rand) {
 	}
 	if f.failover != 0 {
 		f.linger = time.Duration(rng.Int64N(int64(f.failover)))
+	}
+	if f.offset != 0 {
+		f.Clock.Offset = f.offset
 	}
 	if f.delay != 0 {
 		f.Condition.Delay = f.delay

@@ -14,12 +14,15 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 const (
 	roomsPrefix = "rooms:"
 	rolePrefix  = "role="  // of a shape
 	writer      = "writer" // a shape
+	// clientsPrefix and a list of nodes is the shape of their links with the clients.
+	clientsPrefix = cluster.Clients + "-"
 	// ifSupported, after a fault, lets a trial pass in a world that cannot inject it.
 	ifSupported = "if-supported"
 )
@@ -33,6 +36,9 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 	known, err := families(own)
 	if err != nil {
 		return nil, err
+	}
+	if text == driverrun.ScenarioNemesis {
+		return directed{known}, nil
 	}
 	s := Schedule{Interval: interval}
 	words := split(text)
@@ -126,7 +132,7 @@ func split(text string) []string {
 
 var (
 	looksLikeNode = regexp.MustCompile(`^n[0-9]`)
-	endsWithNode  = regexp.MustCompile(`^[^@]*([:/,]|:to=)n[0-9]+$`)
+	endsWithNode  = regexp.MustCompile(`^[^@]*([:/,]|:to=|:clients-)n[0-9]+$`)
 	isNode        = regexp.MustCompile(`^n[1-9][0-9]{0,3}$`)
 	isRole        = regexp.MustCompile(`^[a-z][a-z0-9-]{0,31}$`)
 	isPart        = regexp.MustCompile(`^[A-Za-z0-9_.$/-]+$`)     // of a path
@@ -155,11 +161,14 @@ func parseWord(word string, known []*Family) (pick, error) {
 		return p, err
 	}
 	p.word, p.options, p.optional = timeless, options, optional
+	if p.offset != 0 {
+		p.modes = xslices.Filter(p.modes, func(m Mode) bool { return m.Name == jumpMode })
+	}
 	if moment != noMoment {
 		p.moment = moment
 		p.word += "@" + moment.String()
 	}
-	err = cmp.Or(p.selectVictims(selector), p.validateOptions())
+	err = cmp.Or(p.selectVictims(selector), p.validateOptions(), p.validateOffset())
 	for _, shape := range p.shapes {
 		err = cmp.Or(err, p.validateSite(shape))
 	}
@@ -240,12 +249,26 @@ func (p *pick) choose(name string) error {
 		return err
 	case strings.HasPrefix(name, cluster.Clients) && slices.Contains(p.family.Needs, cluster.LossFault):
 		return fmt.Errorf("%s:%s is not supported: client links are TCP proxies, which cannot drop packets; use partition, latency or slow", p.family.Name, name)
+	case strings.HasPrefix(name, clientsPrefix) && looksLikeNode.MatchString(name[len(clientsPrefix):]) && p.family.On == history.OnLinks:
+		return p.chooseClientsOf(strings.Split(name[len(clientsPrefix):], ","))
 	case name == cluster.Clients:
 		p.take(func(s Shape) bool { return s.clients })
 	default:
 		p.take(func(s Shape) bool { return s.Name == name })
 	}
 	return nil
+}
+
+// chooseClientsOf gives the pick the links between the clients and the named nodes.
+func (p *pick) chooseClientsOf(nodes []cluster.Node) error {
+	shape, err := p.family.these(nodes)
+	links := clientsOfAll
+	if p.family == &lostReply {
+		links = answersOfAll
+	}
+	shape.Name, shape.clients, shape.Choose = cluster.Clients, true, func([]cluster.Node) Victims { return links(nodes) }
+	p.shapes, p.clients = []Shape{shape}, true
+	return err
 }
 
 // these is the shape of a fault of named nodes; of one of links, it is those between them

@@ -77,7 +77,7 @@ type step struct {
 
 // play injects and heals the faults at their times, or their moments, until
 // stage.Duration is over or ctx ends. Then it runs the check, if that is not nil.
-func play(ctx context.Context, stage harness.Stage, faults []fault, check *livenessCheck) (err error) {
+func play(ctx context.Context, stage harness.Stage, faults []fault, check *livenessCheck) error {
 	for i := range faults { // who joins later is hit as well
 		if len(faults[i].order) == 0 { // a replay's, which knows whom it hits
 			continue
@@ -88,6 +88,10 @@ func play(ctx context.Context, stage harness.Stage, faults []fault, check *liven
 		}
 		faults[i].order = order
 	}
+	return newPlayer(stage, faults).run(ctx, faults, check)
+}
+
+func newPlayer(stage harness.Stage, faults []fault) *player {
 	waits := func(f fault) bool { return f.moment != noMoment }
 	waiting := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return !waits(f) })
 	slices.SortStableFunc(waiting, func(a, b fault) int { return cmp.Compare(a.begin, b.begin) })
@@ -111,6 +115,12 @@ func play(ctx context.Context, stage harness.Stage, faults []fault, check *liven
 	for _, f := range faults {
 		p.lastFault = max(p.lastFault, f.number)
 	}
+	return p
+}
+
+// run is the rest of play.
+func (p *player) run(ctx context.Context, faults []fault, check *livenessCheck) (err error) {
+	stage := p.stage
 	// Two deferred calls, so that a panic in the first leaves the second.
 	defer func() {
 		if left := p.sweep(ctx); left != nil {
