@@ -163,8 +163,9 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 // judgeEffort says whether the run tested enough, and adds the evidence that faults reached the system. A run whose
 // faults could not is no pass, even if it shows anomalies that the claim allows. A broken claim stays broken.
 func (r *Result) judgeEffort(run *history.Run, broken bool) {
-	if clients, runs := driverrun.Separate(run); run.Manifest.Drivers == history.DrivenAlone {
-		vacuous, caveats := trial.EffortOfDrivers(run, runs)
+	if effort := trial.EffortOf(run.Manifest); effort != nil {
+		clients, runs := driverrun.Separate(run)
+		vacuous, caveats := effort(run, runs)
 		r.Caveats = append(r.Caveats, caveats...)
 		if !broken {
 			r.Vacuous = vacuous

@@ -50,6 +50,8 @@ func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driv
 		case d.Succeeded() && d.Checks:
 			checks++
 		case d.Succeeded():
+		case d.Purpose == driverrun.Scenario:
+			promise.doubt(fmt.Sprintf("The scenario did not finish: %s.", sentence.OneLine(d.Error)))
 		case d.Purpose == driverrun.Check || d.Records || d.Checks && d.Outcome == history.Fail:
 			promise.doubt(fmt.Sprintf("The driver %q has no result: %s.", d.Key, sentence.OneLine(d.Problem())))
 		}
@@ -71,7 +73,9 @@ func failedCheck(runs []driverrun.Run, d driverrun.Run) anomaly.Violation {
 		Anomaly: anomaly.CheckFailed, Witness: []history.Operation{d.Operation},
 		Sentence: fmt.Sprintf("The driver %q failed at %s: %s.", d.Key, sentence.Seconds(d.Complete), sentence.OneLine(d.Problem())),
 	}
-	if d.Key != string(driverrun.Check) {
+	if d.Purpose == driverrun.Scenario {
+		v.Sentence = sentence.OneLine(d.Failure)
+	} else if d.Key != string(driverrun.Check) {
 		v.Part = d.Key
 	}
 	if d.Purpose == driverrun.Check && runs[0].Purpose != driverrun.Check {

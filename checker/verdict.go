@@ -34,7 +34,8 @@ func (r *Result) conclude(run *history.Run, claim policy.Policy, promises Promis
 	r.accountForKnown(run, claim)
 	for i := range r.Promises {
 		p := &r.Promises[i]
-		if p.Unexercised && run.Manifest.Replayed { // a shrunk run keeps only what its violation needs
+		// A shrunk run keeps only what its violation needs, and a scenario does only what its steps say.
+		if p.Unexercised && (run.Manifest.Replayed || driverrun.IsScenario(run.Manifest)) {
 			p.Required = false
 		}
 	}

@@ -55,11 +55,16 @@ func (t *Trial) fallBack(err error) bool {
 	t.tell("switching to the %s world, because %s (--world %s prevents the switch)",
 		t.Fallback.Name(), bypass.reason, t.World.Name())
 	t.World, t.Fallback = t.Fallback, nil
+	t.clearLogs()
+	return true
+}
+
+// clearLogs removes the logs of an attempt that is given up.
+func (t *Trial) clearLogs() {
 	logs := filepath.Join(t.Dir, history.LogsDir)
 	if err := errors.Join(os.RemoveAll(logs), os.MkdirAll(logs, 0o755)); err != nil {
 		t.tell("cannot remove the first cluster's logs: %v", err)
 	}
-	return true
 }
 
 // ChooseWorld returns the world in which [Run] would run the trial. If the trial has a Fallback, it

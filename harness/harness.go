@@ -117,6 +117,7 @@ type Trial struct {
 	deadline   time.Time        // by which it must have ended; zero means never
 	watched    bool             // for violations while it runs
 	replay     replaySource
+	prepared   []cluster.Fault // that a scenario needs besides those of its nemesis
 
 	idleObservers int // the first of the observers, for which the nodes have no connections
 

@@ -21,6 +21,7 @@ import (
 type workers struct {
 	trial     *Trial
 	load      *load.Load
+	workload  Workload            // that makes the operations
 	all       []Worker            // without the observers
 	observers *observer.Observers // nil if there are none
 	phased    phaseGates
@@ -38,6 +39,10 @@ type phaseGates [][]*barrier
 func (w *workers) plan(g *guard.Guard) (err error) {
 	defer g.Recover("the workload's Generators", &err)
 	t, l := w.trial, w.load
+	w.workload = t.Workload
+	if s, ok := t.Nemesis.(scenario); ok {
+		w.workload = s.Load(t.Workload)
+	}
 	deletes, canDelete := t.deletion()
 	w.observers = t.newObservers(l, &w.unread)
 	for i := range t.Concurrency - t.observerCount() {
@@ -51,7 +56,7 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 		w.adaptRate()
 		return rateBeside(w.observers, l.Calibration.OfferedRate(), l.Recorder.Latest()) / float64(len(w.all))
 	}
-	for i, generator := range Plan(t.Workload.Generators).generators(slices.Clone(w.all)) {
+	for i, generator := range Plan(w.workload.Generators).generators(slices.Clone(w.all)) {
 		generator = w.counted(generator, 1)
 		if t.Target.NoCASOfMissingKeys {
 			generator = except(func(o history.Operation) bool { return marks.IsProbe(&o) }, generator)
@@ -98,7 +103,7 @@ func (w *workers) final(index int) load.Generator {
 	for home := w.load.Members.Home; worker.Stride < worker.Of && home((index+worker.Of-worker.Stride)%worker.Of) != home(index); {
 		worker.Stride++
 	}
-	generator := w.counted(w.trial.Workload.Final(worker), 0)
+	generator := w.counted(w.workload.Final(worker), 0)
 	if w.observers != nil && index < max(heartbeatReaders, w.observers.Slots) {
 		generator = Then(generator, Each(w.observers.FinalReads(worker.Node)))
 	}

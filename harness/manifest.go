@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/project"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/settings"
 )
@@ -26,6 +28,9 @@ func (r *run) writeManifest() error {
 		Drivers: r.driven(), Roles: r.layout.Roles, ServingRoles: r.layout.Serving, DependencyRoles: r.layout.Dependencies,
 		Derived:  history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate},
 		Replayed: replayed, Test: call.Name, TestFlags: call.Flags, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
+	}
+	if driverrun.IsScenario(r.manifest) { // Earlier releases would find that it has tested too little.
+		r.manifest.Version = fileversion.SupervisedTrial
 	}
 	settings.Copy(&r.manifest, *r.Trial)
 	r.manifest.OfSystem = caller.ArgsOf(r.Trial).OfSystem

@@ -25,13 +25,16 @@ const (
 
 // heartbeat returns the observations of the workload, or nil if the trial has none.
 func (t *Trial) heartbeat() *heartbeat.Plan {
-	if t.aging.Ages {
+	if t.aging.Ages || t.idlesDuringSteps() {
 		return nil
 	}
 	return heartbeat.For(t.Workload)
 }
 
 func (t *Trial) defaultConcurrency() int {
+	if t.idlesDuringSteps() {
+		return len(t.layout.serving)
+	}
 	if t.heartbeat() == nil {
 		return clientsPerNode * len(t.layout.serving)
 	}
@@ -93,5 +96,5 @@ func (t *Trial) leavesKeysUnread() bool {
 	claim := t.policy()
 	_, replayed := t.Workload.(again)
 	catchesUp := claim.Needs(guarantee.UnreadKeys) || claim.Forbids(anomaly.LostCommit)
-	return catchesUp && !replayed && t.Nodes > 1 && t.Workload.Name() == checker.Register.String() && claim.Allows(anomaly.StaleRead)
+	return catchesUp && !replayed && !t.idlesDuringSteps() && t.Nodes > 1 && t.Workload.Name() == checker.Register.String() && claim.Allows(anomaly.StaleRead)
 }

@@ -107,6 +107,10 @@ func (r *run) phases(ctx, clean context.Context) error {
 	}
 	r.begin(history.Recovery)
 	healed := r.recorder.Now()
+	if r.idlesDuringSteps() {
+		r.load.Stop()
+		r.load.Start(ctx)
+	}
 	r.load.Wait(ctx, r.Recovery, 0)
 	if !r.watch.sawCrash() || len(r.layout.Roles) > 0 {
 		r.recovery.AwaitStable(ctx, healed, r.watch.supervisor)
@@ -213,6 +217,11 @@ func (r *run) faults(ctx, clean context.Context) (heal func() error) {
 	if r.Nemesis != nil {
 		heal = r.play(ctx, clean, end)
 	}
+	if _, ok := r.Nemesis.(scenario); ok {
+		concurrently.Sleep(phase, r.inspection.UntilEnd(history.Never/2))
+		r.Duration = max(r.recorder.Now()-began, time.Millisecond)
+		return heal
+	}
 	for left := r.inspection.UntilEnd(r.Duration); left > 0 && r.load.Wait(phase, max(left, time.Millisecond), r.Operations); {
 		left = began + r.Duration + r.pacer.extension() - r.recorder.Now()
 		if r.pacer.current.Load().Unfinished() { // its heal may be planned for the very end
@@ -277,11 +286,7 @@ func (r *run) play(trial, clean context.Context, endPhase func(cause error)) (he
 	stage := Stage{
 		Cluster: r.gated, World: changeable{r.World, r.Trial}, Duration: r.Duration, Rand: random(r.Seed, 0),
 		Lines: func(ctx context.Context, visit func(cluster.Node, string)) {
-			var written func() int64
-			if counter, ok := cluster.As[interface{ LogWrites() int64 }](r.members); ok {
-				written = counter.LogWrites
-			}
-			logsIn(r.files).Follow(ctx, r.members.Nodes, written, visit)
+			logsIn(r.files).Follow(ctx, r.members.Nodes, r.logWrites(), visit)
 		},
 		Spares: r.members.Spares(), Versions: r.versions, Pace: r.pacer.pace, Liveness: r.liveness(clean, r.recovery, r.source),
 		Record: func(event history.Event) { r.pacer.recordFault(ctx, event, &polling) },
@@ -318,6 +323,11 @@ func (r *run) play(trial, clean context.Context, endPhase func(cause error)) (he
 		var err error
 		defer func() { played <- err }()
 		defer r.guard.Recover("the nemesis", &err)
+		if s, ok := r.Nemesis.(scenario); ok {
+			defer endPhase(errStepsEnded)
+			err = r.playSteps(ctx, s, stage)
+			return
+		}
 		err = r.Nemesis.Play(ctx, stage)
 		if errors.Is(err, cases.ErrMeasured) {
 			endPhase(err)
@@ -329,6 +339,14 @@ func (r *run) play(trial, clean context.Context, endPhase func(cause error)) (he
 		defer polling.Wait()
 		return <-played
 	}
+}
+
+// logWrites returns a function whose result grows with the nodes' logs, or nil if the world has none.
+func (r *run) logWrites() func() int64 {
+	if counter, ok := cluster.As[interface{ LogWrites() int64 }](r.members); ok {
+		return counter.LogWrites
+	}
+	return nil
 }
 
 // during returns ctx, which now ends with the trial, too. A nemesis does not cut its actions short, and

@@ -64,7 +64,7 @@ func Run(ctx context.Context, trial Trial) (*history.Run, checker.Result, error)
 	}
 	defer trial.watchGarbage()()
 	recorded, result, left, err := newRun(&trial).execute(ctx)
-	if left == nil && trial.fallBack(err) {
+	for left == nil && (trial.fallBack(err) || trial.prepareFor(err)) {
 		recorded, result, left, err = newRun(&trial).execute(ctx)
 	}
 	checked := err == nil
@@ -181,6 +181,7 @@ func (t *Trial) complete(ctx context.Context) error {
 			return fmt.Errorf("trial: invalid pattern %q in the target's LogFiles (see path.Match for the syntax)", pattern)
 		}
 	}
+	t.prepareForSteps(ctx)
 	t.Seed = cmp.Or(t.Seed, rand.Uint64N(1_000_000))
 	virtual := t.isVirtual() // where the watch would be one more goroutine, and the history another
 	t.watched = t.FailFast || t.Progress != nil && !virtual && CanFailFast(t.Workload) == nil
@@ -248,7 +249,7 @@ func (t *Trial) needs() []cluster.Fault {
 	if t.Nemesis == nil {
 		return nil
 	}
-	needs := t.Nemesis.Needs()
+	needs := append(slices.Clip(t.Nemesis.Needs()), t.prepared...)
 	if len(t.layout.Dependencies) > 0 && slices.Contains(needs, cluster.KillFault) {
 		return append(slices.Clip(needs), cluster.StopFault) // which takes its place there
 	}

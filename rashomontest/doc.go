@@ -20,6 +20,7 @@
 // A [System] says how to start a node, and a [Client] how to talk to one. [Run] runs one trial: one cluster under one
 // schedule of faults. [Hunt] runs many, each with other faults, load and cluster size. In the simulation, it also shrinks
 // the first that fails. [System.Drivers] runs a test that you already have in place of a client.
+// [Play] runs a function that spells out its faults and requests, step by step.
 // [Compare] runs several systems under the same faults, and shows what each one refused and got wrong. To check
 // against a Porcupine model of your own, set [System.Model] to a [Porcupine].
 //
@@ -38,7 +39,7 @@
 //
 //	-rashomon.seed N          the first seed (default: a random one)
 //	-rashomon.seeds N         the number of trials of a hunt (default: 100 in the simulation, otherwise 3),
-//	                          or of each compared system (default: 1)
+//	                          of a scenario (default: 10 or 1), or of each compared system (default: 1)
 //	-rashomon.for DURATION    hunt or compare for this long instead; raise go test's -timeout to match
 //	-rashomon.keep-going      continue a hunt or comparison after the first failure
 //	-rashomon.repeat-every N  run one in N simulated seeds twice, to check determinism (default: 100)
@@ -52,6 +53,6 @@
 // regression test.
 //
 // Each trial runs in a new process of the test binary, which runs the test function again up to the call of Run,
-// Hunt or Compare. The code before that call should be quick, and must build the same System every time. If the
+// Hunt, Play or Compare. The code before that call should be quick, and must build the same System every time. If the
 // test fails, is skipped or logs in a trial, it does so in your test too.
 package rashomontest

@@ -100,13 +100,13 @@ func asDriver(run func(context.Context, DriverRun) error) func(context.Context, 
 }
 
 // useDrivers adds the system's drivers to its target.
-func (s System) useDrivers(target *harness.Target) error {
+func (s System) useDrivers(target *harness.Target, hasSteps bool) error {
 	if s.Drivers.isZero() {
 		return nil
 	}
 	pair, err := s.Drivers.pair()
 	if err == nil {
-		err = pair.Validate(s.Dial != nil)
+		err = pair.Validate(s.Dial != nil || hasSteps)
 	}
 	if err != nil {
 		return fmt.Errorf("invalid System.Drivers: %w", err)

@@ -91,7 +91,7 @@ var reached sync.Map
 
 // checkSaved leaves the directory unchanged, so that it keeps the verdict of the original values.
 func (s System) checkSaved(ctx context.Context, run *history.Run) (summary.Summary, error) {
-	if err := s.validate(); err != nil {
+	if err := s.validate(false); err != nil {
 		return summary.Summary{}, err
 	}
 	model, err := s.Model.rehearsed()

@@ -22,8 +22,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
-// A System is a replicated server and its client. It needs Dial or Drivers, and one of Package, Command, Image,
-// Containers, Compose and Main, unless each of its Roles has a program.
+// A System is a replicated server and its client. It needs one of Package, Command, Image, Containers, Compose and Main,
+// unless each of its Roles has a program. Except in [Play], it also needs Dial or Drivers.
 type System struct {
 	// Name identifies the system in messages, reports and comparisons. The default is the last element of its
 	// Package, Image or Command.
@@ -138,7 +138,7 @@ type System struct {
 	Workload string
 	Faults   string
 	// Duration is how long a trial injects faults. Rate is the number of operations per second of all clients
-	// together, or -1 for no limit. By default both are adapted to the system.
+	// together, or -1 for no limit. By default both are adapted to the system. In [Play], Duration limits the function.
 	Duration time.Duration
 	Rate     float64
 	// Timeouts limit the waits for the system, such as the 3 minutes in which a cluster must start.
@@ -163,11 +163,14 @@ func (s System) Target() (harness.Target, error) {
 	if s.Model != nil || s.Engine != "" {
 		return harness.Target{}, errors.New("rashomontest: a target has no Model or Engine; use System.Trial")
 	}
-	return s.target(nil)
+	return s.target(nil, false)
 }
 
 // Trial is like [System.Target], but returns a trial of that target with the system's Model and Engine.
-func (s System) Trial() (trial harness.Trial, err error) {
+func (s System) Trial() (trial harness.Trial, err error) { return s.trial(false) }
+
+// trial returns the trial. If it has the steps of a scenario, it needs no other load.
+func (s System) trial(hasSteps bool) (trial harness.Trial, err error) {
 	var model *typedmodel.Workload
 	if s.Model != nil {
 		if model, err = s.Model.workload(); err != nil {
@@ -176,7 +179,7 @@ func (s System) Trial() (trial harness.Trial, err error) {
 		trial.Workload = model
 	}
 	trial.Options.Engine = checker.Engine(s.Engine)
-	trial.Target, err = s.target(model)
+	trial.Target, err = s.target(model, hasSteps)
 	if model != nil {
 		trial.Target.Defaults.Rate = cmp.Or(s.Rate, model.Rate)
 	}
@@ -184,7 +187,7 @@ func (s System) Trial() (trial harness.Trial, err error) {
 }
 
 // target returns the target. The model may be nil.
-func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
+func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Target, error) {
 	roles := s.describe()
 	target := harness.Target{
 		Name: s.name(), Ports: s.Ports, Services: cluster.Services{Port: s.Port, HostNames: s.HostNames}, World: s.world(roles),
@@ -196,7 +199,7 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 	if s.Leader != nil || slices.ContainsFunc(s.Roles, func(r Role) bool { return r.Leader != nil }) {
 		target.Leaderships = s.leaderships
 	}
-	err := cmp.Or(s.validateRoles(roles), roles.Validate(), s.useChecks(&target), s.validate(), s.useDrivers(&target))
+	err := cmp.Or(s.validateRoles(roles), roles.Validate(), s.useChecks(&target), s.validate(hasSteps), s.useDrivers(&target, hasSteps))
 	if err == nil && s.Compose != nil {
 		err = s.useCompose(&target)
 	}
@@ -229,9 +232,9 @@ func (s System) target(model *typedmodel.Workload) (harness.Target, error) {
 	return target, nil
 }
 
-func (s System) validate() error {
+func (s System) validate(hasSteps bool) error {
 	switch {
-	case s.Dial == nil && (s.Drivers.isZero() || s.Model != nil):
+	case s.Dial == nil && (s.Drivers.isZero() && !hasSteps || s.Model != nil):
 		return errors.New("a System needs Dial")
 	case s.Model != nil && (s.Workload != "" || s.Guarantees != nil):
 		return errors.New(`System.Workload and Guarantees do not apply to a Model; to allow its violations, add "disorder" to Allow`)

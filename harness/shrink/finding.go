@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
@@ -41,6 +42,9 @@ func Load(dir string, name anomaly.Name) (*Finding, error) {
 	run, err := readRun(dir)
 	if err != nil {
 		return nil, err
+	}
+	if driverrun.IsScenario(run.Manifest) {
+		return nil, fmt.Errorf("%s is the run of a scenario, whose function decides its faults; to shrink it, remove steps", dir)
 	}
 	var result checker.Result
 	path := filepath.Join(dir, history.ResultFile)

@@ -55,7 +55,7 @@ func nextFault(run *history.Run, after time.Duration) time.Duration {
 // so only its operations are checked.
 func until(run *history.Run, operations []history.Operation, end time.Duration) *history.Run {
 	part := &history.Run{Manifest: run.Manifest, History: run.History}
-	part.Manifest.Version, part.History.Operations = 0, nil
+	part.Manifest.Version, part.Manifest.Drivers, part.History.Operations = 0, "", nil
 	for _, o := range operations {
 		if o.Invoke >= end {
 			continue

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // A removal describes the faults of one family that removed the leader and left enough nodes to
@@ -26,7 +27,7 @@ type removal struct {
 
 // withoutFailover returns the families that removed the leader, but never until a failover.
 func withoutFailover(run *history.Run, changes []statistics.LeaderChange) []*removal {
-	if run.Manifest.NoFailover {
+	if run.Manifest.NoFailover || driverrun.IsScenario(run.Manifest) { // whose steps decide what they wait for
 		return nil
 	}
 	var all []*removal

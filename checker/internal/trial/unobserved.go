@@ -2,11 +2,14 @@ package trial
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
@@ -34,8 +37,46 @@ func unobserved(run *history.Run) (caveats counts.Caveats) {
 	return caveats
 }
 
-// EffortOfDrivers returns why a trial without clients tested nothing, or "", and what its drivers could not observe.
-func EffortOfDrivers(run *history.Run, runs []driverrun.Run) (vacuous string, caveats counts.Caveats) {
+// EffortOf returns the function that says why a trial tested nothing, or "", and what it could not observe. It returns nil
+// if the workload's operations decide that.
+func EffortOf(m history.Manifest) func(*history.Run, []driverrun.Run) (string, counts.Caveats) {
+	switch {
+	case driverrun.IsScenario(m):
+		return effortOfScenario
+	case m.Drivers == history.DrivenAlone:
+		return effortOfDrivers
+	}
+	return nil
+}
+
+// effortOfScenario requires no number of operations, but that something was checked and that every fault happened.
+func effortOfScenario(run *history.Run, runs []driverrun.Run) (vacuous string, caveats counts.Caveats) {
+	switch {
+	case driverrun.Counted(run, driverrun.Finished) == 0: // Its own result says why.
+		return "", nil
+	case driverrun.Counted(run, driverrun.Checks) > 0:
+	case driverrun.Counted(run, driverrun.Addresses) > 0: // An if statement that has not failed leaves no trace.
+		caveats = append(caveats, counts.Caveat{Text: "no assertion of the scenario was seen, and no history was checked"})
+	default:
+		return "The scenario checked nothing: no Read or Write succeeded, and it has neither an Await nor an assertion that takes the Scenario.", nil
+	}
+	if run.Manifest.Drivers != history.DrivenAlone {
+		caveats = append(caveats, unobserved(run)...)
+	} else if len(runs) == 1 && len(eventsOf(run, history.Inject)) > 0 {
+		caveats = append(caveats, counts.Caveat{Text: "whether the nodes serve after the last step, which needs a client or a load"})
+	}
+	for _, e := range run.Events {
+		if e.Fault > 0 && (e.Type == history.Skip || e.Type == history.Trouble) {
+			return fmt.Sprintf("A %s fault of the scenario did not happen: %s.", e.Family, sentence.OneLine(e.Reason)), caveats
+		}
+	}
+	if why, wholly := unlinked(run, statistics.Measure(run)); wholly {
+		return why, caveats
+	}
+	return "", caveats
+}
+
+func effortOfDrivers(run *history.Run, runs []driverrun.Run) (vacuous string, caveats counts.Caveats) {
 	note := func(text string) { caveats = append(caveats, counts.Caveat{Text: text}) }
 	if !slices.ContainsFunc(runs, func(d driverrun.Run) bool { return d.Records }) {
 		note("only the drivers' own checks were applied, not linearizability")

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // Unreached checks the families that could not reach the system. It returns why the first such
@@ -28,7 +29,7 @@ func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warni
 		case f.Reach == counts.Unreachable:
 			reason = fmt.Sprintf("The %s faults could not reach the system: %s. %s", f.Name, f.Detail, f.Advice)
 			excused := f.refusal != "" && asked[f.Name].IfSupported
-			required = asked[f.Name].Named && !excused || f.misconfigured || !anyPossible
+			required = asked[f.Name].Named && !excused || f.misconfigured || !anyPossible || driverrun.IsScenario(run.Manifest)
 			if run.Manifest.Replayed {
 				required = f.misconfigured && f.total.Bypass != ""
 			}
@@ -55,6 +56,9 @@ const syncAdvice = "Configure the system to sync, or use powerloss to see what i
 
 // faultsSetting names the place where the user chooses the faults.
 func faultsSetting(m history.Manifest) string {
+	if driverrun.IsScenario(m) {
+		return "the scenario"
+	}
 	if m.OfSystem {
 		return "System.Faults"
 	}
@@ -72,6 +76,8 @@ func peerAdvice(m history.Manifest) string {
 	switch {
 	case cluster.Contained(m.World), m.World == "netns":
 		return "Make the nodes communicate with each other directly over IPv4, or remove network faults from " + faultsSetting(m) + "."
+	case driverrun.IsScenario(m) && m.Virtual:
+		return "Make the nodes send their messages over connections to the addresses in Node.Peers, or remove network faults from the scenario."
 	case m.OfSystem && m.Virtual:
 		return "Make the nodes send their messages over connections to the addresses in Node.Peers, or set System.Faults to faults that need no network."
 	case m.OfSystem:

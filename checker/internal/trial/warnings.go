@@ -28,7 +28,7 @@ func neverCame(run *history.Run, s statistics.Statistics) (all []string) {
 // answered cannot be wrong.
 func fewAnswers(run *history.Run, s statistics.Statistics) []string {
 	share := s.During.Availability()
-	if len(s.Faults) == 0 || share < 0 || share >= enoughShare || run.Manifest.Drivers == history.DrivenAlone {
+	if len(s.Faults) == 0 || share < 0 || share >= enoughShare || EffortOf(run.Manifest) != nil {
 		return nil
 	}
 	return []string{fmt.Sprintf("Only %.1f %% of operations got a response during faults, so little was tested; use a longer interval (--interval, Schedule.Interval) or a different fault.", 100*share)}

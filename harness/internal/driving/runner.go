@@ -196,6 +196,11 @@ func (r *Runner) load(ctx context.Context, d *drivers.Driver) driverrun.Run {
 	return run
 }
 
+// Play runs the driver of a scenario, which chooses its nodes itself.
+func (r *Runner) Play(ctx context.Context, d *drivers.Driver) {
+	r.call(ctx, d, driverrun.Scenario, "")
+}
+
 // Health returns the plan's health check of a node, or nil.
 func (r *Runner) Health(node cluster.Node) func(context.Context) error { return r.plan.Health[node] }
 

@@ -2,6 +2,7 @@ package load
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -22,6 +23,7 @@ type call struct {
 	operation history.Operation
 	timeout   time.Duration
 	server    atomicString // as reported to ServedBy
+	err       error        // of the client; the owner of the seat sets it
 
 	ctx      context.Context // ends with the timeout
 	origin   cluster.Node    // where the client is located
@@ -47,8 +49,11 @@ func (c *call) run() bool {
 	s.stayOnSide()
 	s.load.hung.Add(1)
 	defer s.load.hung.Done()
-	// The round does not cancel ctx, so that open calls finish at the end of a phase.
-	ctx, cancel := context.WithTimeout(context.WithValue(context.WithoutCancel(c.round.ctx), callKey{}, c), c.timeout)
+	parent := c.round.ctx
+	if s.host == nil { // A worker's round does not cancel ctx, so that open calls finish at the end of a phase.
+		parent = context.WithoutCancel(parent)
+	}
+	ctx, cancel := context.WithTimeout(context.WithValue(parent, callKey{}, c), c.timeout)
 	defer cancel()
 	c.ctx, c.origin = ctx, s.home
 	c.operation = c.round.operation
@@ -67,6 +72,7 @@ func (c *call) run() bool {
 	if !c.take() {
 		return false
 	}
+	c.err = err
 	Conclude(&c.operation, output, err)
 	c.operation.Error = s.load.Secrets.Mask(c.operation.Error)
 	c.operation.ServedBy = c.servedBy()
@@ -141,6 +147,11 @@ func (c *call) abandon() {
 	operation.Outcome, operation.ServedBy = history.Info, c.servedBy()
 	operation.Error = fmt.Sprintf("abandoned: the client did not return within %v", c.timeout+guard.Grace)
 	s.complete(&operation)
+	if s.host != nil {
+		c.err = errors.New(operation.Error)
+		c.round.End(&operation)
+		return
+	}
 	s.run(c.round, &operation)
 }
 

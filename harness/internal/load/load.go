@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -80,6 +81,7 @@ type Load struct {
 	LatestUpdates persistence.Sample
 
 	seats      []*seat
+	guests     guests
 	slots      int // the number of nodes that served at the start
 	counts     counts
 	waiting    waiters
@@ -296,7 +298,7 @@ func (l *Load) Wait(ctx context.Context, length time.Duration, operations int) b
 
 // Close closes every client, and waits a limited time for calls that hang.
 func (l *Load) Close() error {
-	for _, seat := range l.seats {
+	for _, seat := range slices.Concat(l.seats, l.guests.idle) {
 		seat.leave()
 		seat.closeFormer()
 	}

@@ -29,6 +29,7 @@ type seat struct {
 	load  *Load
 	lane  *history.Lane
 	index int
+	host  *seat // the worker that has the index, if this seat is only a guest; see Load.Do
 
 	home       cluster.Node // where the worker was pinned when it last looked
 	node       cluster.Node // where its client is now
@@ -174,7 +175,9 @@ func (s *seat) move(r *Round) bool {
 	return false
 }
 
-func (s *seat) newProcess() int { return s.index + len(s.load.seats)*int(s.processes.Add(1)) }
+func (s *seat) newProcess() int {
+	return s.index + len(s.load.seats)*int(cmp.Or(s.host, s).processes.Add(1))
+}
 
 // NewProcess returns the number of a process that no worker will have. It may be called concurrently.
 func (l *Load) NewProcess() int { return l.seats[0].newProcess() }
@@ -218,11 +221,12 @@ func (s *seat) complete(operation *history.Operation) {
 	if kinds.OfOperation(operation).Changed(operation) {
 		s.load.LatestUpdates.Add(operation)
 	}
-	if class, counts := service.ClassOf(operation, kinds); counts {
+	isWorker := s.host == nil // Observers must leave the keys of guests alone.
+	if class, counts := service.ClassOf(operation, kinds); counts && isWorker {
 		s.load.keys.observe(operation, class, s.load.ObservationInterval())
 		s.load.routes.observe(operation, class, s.load.Calibration.Timeout())
 	}
-	if s.load.Observe != nil {
+	if s.load.Observe != nil && isWorker {
 		s.load.Observe(operation)
 	}
 	s.load.Completed(operation)

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/internal/world/inspect/keylife"
@@ -66,7 +67,8 @@ func (r *replayers) trace(c *Case, further ...history.Interval) (trace inspect.T
 // examine traces a case, and saves the events that its violation needs. An interrupted search saves nothing.
 func (r *replayers) examine(c *Case, limit budget) (cause.Cause, error) {
 	trace, err := r.trace(c)
-	if err != nil {
+	// The steps of a scenario rely on its faults, so its assertions say nothing in a replay that leaves some out.
+	if err != nil || driverrun.IsScenario(c.Run.Manifest) {
 		return cause.Cause{}, err
 	}
 	found := r.needed(c, trace, limit)

@@ -48,6 +48,7 @@ const (
 	HuntTrial  Mode = iota // hunt.Check
 	HuntSystem             // rashomontest.Hunt
 	RunSystem              // rashomontest.Run: one trial with the defaults of the run command
+	PlaySystem             // rashomontest.Play: a scenario, for a few seeds
 )
 
 func (m Mode) ofSystem() bool { return m != HuntTrial }
@@ -193,8 +194,11 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 		return result, err
 	}
 	run := s.run
-	if c.mode == RunSystem {
+	switch c.mode {
+	case RunSystem:
 		run = s.runDefault
+	case PlaySystem:
+		run = s.runScenario
 	}
 	c.fromSeed = s.firstSeed
 	result, err := run(ctx)
@@ -284,7 +288,12 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 
 func (c *checkCall) completeOptions() (Options, error) {
 	o, seeds := c.options, checkRealTimeSeeds
-	if worker.IsVirtual(c.trial.World) {
+	switch virtual := worker.IsVirtual(c.trial.World); {
+	case c.mode == PlaySystem && virtual:
+		seeds = playSeeds
+	case c.mode == PlaySystem:
+		seeds = 1
+	case virtual:
 		seeds, o.Shrink = checkSeeds, cmp.Or(o.Shrink, checkShrink)
 	}
 	if o.For == 0 {

@@ -92,7 +92,7 @@ func Describe(r Result) Description {
 		d.neverHeld = []string{"sometimes assertions that never held: " + strings.Join(r.NeverHappened, ", ")}
 	}
 	unused := xslices.FilterMap(history.Families, func(f history.Family) (string, bool) { return f.Name, r.Faults[f.Name] == 0 })
-	if len(unused) > 0 && r.FirstSeed != 0 { // A replay has no seed.
+	if len(unused) > 0 && r.FirstSeed != 0 && !r.scripted { // A replay has no seed.
 		d.unused = []string{"faults that no seed injected: " + strings.Join(unused, ", ")}
 	}
 	return d

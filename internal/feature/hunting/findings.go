@@ -64,7 +64,7 @@ func (t *tally) addViolations(run trials.Run, violations []anomaly.Violation, ex
 		return news, nil
 	}
 	dir, err := t.save(run, t.options.Report)
-	if err == nil && g.Dir != "" && g.Dir != g.announced && !t.savesAll {
+	if err == nil && g.Dir != "" && g.Dir != g.announced && !slices.Contains(t.saved, g.Dir) {
 		err = os.RemoveAll(g.Dir)
 	}
 	g.Example = Example{Violation: foremost, Trial: run.Trial, Dir: dir, Command: run.Manifest.Command, Checked: checked}

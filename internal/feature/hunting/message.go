@@ -20,6 +20,7 @@ func relative(path string) string { return worker.InPackage(worker.StartDir, pat
 var shorterHunt = map[Mode]string{
 	HuntTrial:  ", or lower Options.Seeds or Options.For",
 	HuntSystem: ", or lower -rashomon.seeds or -rashomon.for",
+	PlaySystem: ", or look at the report for a step that hangs",
 }
 
 // knownFindings names the setting in which the test lists its known findings.
@@ -36,7 +37,10 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 	if c.mode.ofSystem() && s.Verdict != summary.Pass {
 		s.Rows = slices.Concat(result.advice[result.Conformance()], s.Rows)
 	}
-	if c.mode == RunSystem && len(result.saved) == 1 && s.Verdict != summary.Fail && !result.Interrupted {
+	if c.mode == PlaySystem && len(result.saved) == 1 && s.Path.Text == "" {
+		s.Path = summary.PathOf(result.saved[0])
+	}
+	if alone := c.mode == RunSystem || c.mode == PlaySystem && result.Trials == 1; alone && len(result.saved) == 1 && s.Verdict != summary.Fail && !result.Interrupted {
 		if run, checked, err := readRun(result.saved[0]); err == nil && len(result.NotRun) == 0 {
 			s = summary.Of(run, checked)
 			s.Rows = slices.Concat(result.advice[checked.AsClaimed], s.Rows)

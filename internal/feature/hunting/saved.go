@@ -66,6 +66,9 @@ func (c *checkCall) save(finding Finding) (string, error) {
 	if finding.shrunk != nil {
 		return dir, finding.shrunk.WritePlan(dir)
 	}
+	if c.mode == PlaySystem {
+		return dir, finding.similar.Write(dir)
+	}
 	return dir, nil
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/trials"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
@@ -36,6 +37,7 @@ type search struct {
 	workload   string // the first one that the target supports
 	profileDir string // where run writes the coverage profile; may be empty
 	savesAll   bool   // whether runEach saves every run, whatever its result
+	counts     bool   // whether examine counts the similar runs of a scenario
 	// raceWorker returns the worker for real processes. It is nil if run must not start any to look for data races.
 	raceWorker func(context.Context) (pool.Binary, error)
 	// wantsRaces means that the user has asked for the race detector, so even a short simulated hunt looks for races.
@@ -72,43 +74,11 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	series := &trials.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
 	s.workers.Limit += series.Mix.Longest()
 	totals := s.newTally(s.firstSeed)
-	if s.options.KeepGoing {
-		totals.announce = s.announce
-	}
-	running, stop := context.WithCancel(ctx)
-	defer stop()
-	started := 0
 	unused := series.Mix.Workloads()
-	loop := trials.Loop{
-		Workers: []*trials.Workers{s.workers}, Parallel: s.options.Parallel, RepeatEvery: cmp.Or(s.options.RepeatEvery, defaultRepeatEvery),
-		Next: func() (*trials.Series, uint64) {
-			started++
-			if started > s.options.Seeds {
-				return nil, 0
-			}
-			return series, s.firstSeed + uint64(started-1)
-		},
-		Done: func(run trials.Run) error {
-			if stoppedByHunt := running.Err() != nil && ctx.Err() == nil; stoppedByHunt && errors.Is(run.Err, context.Canceled) {
-				return nil // Its violation would make the result depend on how far the trial had come.
-			}
-			unused = slices.DeleteFunc(unused, func(name string) bool { return name == run.Trial.Workload })
-			news, err := totals.add(run)
-			if news != "" {
-				oneline.Fprintf(s.options.Progress, "%s\n", news)
-			}
-			if totals.Trials == 0 || totals.violated() && !s.options.KeepGoing {
-				stop()
-			}
-			return err
-		},
-	}
-	if s.options.For > 0 {
-		loop.Deadline = time.Now().Add(s.options.For)
-	}
-	hideProgress := live.To(s.options.Progress).Show(totals.progress)
-	err := loop.Run(running)
-	hideProgress()
+	err := s.runSeeds(ctx, series, totals, func(run trials.Run) (last bool) {
+		unused = slices.DeleteFunc(unused, func(name string) bool { return name == run.Trial.Workload })
+		return totals.Trials == 0
+	})
 	if err == nil && totals.Trials >= leastSeedsForExtras && s.workers.Virtual && programs.UsesPackages(s.config.Trial.Target) {
 		err = s.runExtras(ctx, totals, series.Mix.ChoosesVictims())
 	} else if err == nil {
@@ -129,6 +99,47 @@ func (s *search) run(ctx context.Context) (Result, error) {
 		result.Page, err = s.writePage(result, totals.seeds)
 	}
 	return result, err
+}
+
+// runSeeds adds the trials of the series to totals, until one fails or the options' limits are reached. It passes each to
+// added, which may also end them.
+func (s *search) runSeeds(ctx context.Context, series *trials.Series, totals *tally, added func(trials.Run) (last bool)) error {
+	if s.options.KeepGoing {
+		totals.announce = s.announce
+	}
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	started := 0
+	loop := trials.Loop{
+		Workers: []*trials.Workers{s.workers}, Parallel: s.options.Parallel, RepeatEvery: cmp.Or(s.options.RepeatEvery, defaultRepeatEvery),
+		Next: func() (*trials.Series, uint64) {
+			started++
+			if started > s.options.Seeds {
+				return nil, 0
+			}
+			return series, s.firstSeed + uint64(started-1)
+		},
+		Done: func(run trials.Run) error {
+			if stoppedByHunt := running.Err() != nil && ctx.Err() == nil; stoppedByHunt && errors.Is(run.Err, context.Canceled) {
+				return nil // Its violation would make the result depend on how far the trial had come.
+			}
+			news, err := totals.add(run)
+			if news != "" {
+				oneline.Fprintf(s.options.Progress, "%s\n", news)
+			}
+			if added(run) || totals.violated() && !s.options.KeepGoing {
+				stop()
+			}
+			return err
+		},
+	}
+	if s.options.For > 0 {
+		loop.Deadline = time.Now().Add(s.options.For)
+	}
+	if s.options.Seeds > 1 || series.Mix != nil { // A single run reports its own progress.
+		defer live.To(s.options.Progress).Show(totals.progress)()
+	}
+	return loop.Run(running)
 }
 
 // runEach runs the trials one after another, until one violates the claim or cannot be run.
@@ -210,7 +221,12 @@ func (s *search) examineRun(failed *failedrun.Run, finding *Finding) {
 	} else {
 		finding.Explanation, finding.similar = &explanation, failed.Similar
 	}
-	if s.options.Shrink > 0 {
+	if driverrun.IsScenario(failed.Manifest) { // which cannot be shrunk
+		if s.counts && s.workers.Virtual {
+			failed.Warn("count the similar runs of", failed.Count(countTime, checkShrink))
+			finding.similar = failed.Similar
+		}
+	} else if s.options.Shrink > 0 {
 		shrunk, err := failed.Shrink(s.options.Shrink, s.options.Dir)
 		failed.Warn("shrink", err)
 		if shrunk.Run != nil {

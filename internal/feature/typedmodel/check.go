@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // recorded is the state of one check. It translates a checker.Call or Answer to the model's own types.
@@ -79,7 +80,8 @@ func undecided(ctx context.Context, run *history.Run, options checker.Options, r
 
 func (w *Workload) check(ctx context.Context, run *history.Run, options checker.Options, values *loader) checker.Result {
 	r := &recorded{Workload: w, interned: map[string]int64{}, echoes: map[int][]any{}}
-	_, operations := checker.ForPorcupine(porcupine.Model{}, run.History.Operations)
+	clients, _ := driverrun.Separate(run)
+	_, operations := checker.ForPorcupine(porcupine.Model{}, clients.History.Operations)
 	operations, err := values.typed(operations)
 	if err == nil {
 		err = r.partition(operations)
@@ -110,7 +112,7 @@ func (w *Workload) check(ctx context.Context, run *history.Run, options checker.
 				result.Verdict = checker.Unknown
 			}
 		}
-	case result.Verdict == checker.Valid && len(updates) == 0 && run.IsTrial() && !run.Manifest.Replayed:
+	case result.Verdict == checker.Valid && len(updates) == 0 && run.IsTrial() && !run.Manifest.Replayed && !driverrun.IsScenario(run.Manifest):
 		result.Vacuous = cmp.Or(result.Vacuous, "No acknowledged operation changed the model's state, so there was nothing to lose. Check the client errors.")
 		withholdPass(&result, claims.TestedEnough, result.Vacuous)
 	}

@@ -142,10 +142,15 @@ func (w *Workload) drawRead(random *rand.Rand, key string, unique int) (d draw, 
 }
 
 func (w *Workload) operation(d draw, input any) history.Operation {
+	return w.operationOn(d.Key, input, &d)
+}
+
+// operationOn is like operation for an input that need not come from a draw.
+func (w *Workload) operationOn(key string, input any, from *draw) history.Operation {
 	encoded := w.inputs.encode(input)
-	o := history.Operation{Kind: kind, Input: w.originals.record(input, encoded, &d)}
-	if w.PerKey || strings.Contains(encoded.content.String(), d.Key) { // without PerKey, it is only a label
-		o.Key = d.Key
+	o := history.Operation{Kind: kind, Input: w.originals.record(input, encoded, from)}
+	if w.PerKey || strings.Contains(encoded.content.String(), key) { // without PerKey, it is only a label
+		o.Key = key
 	}
 	if w.declaredRead(input) {
 		o.Kind = serving.ModelRead

@@ -34,6 +34,7 @@ const (
 	Load     Purpose = "load"     // before and during the faults
 	Recovery Purpose = "recovery" // after the faults, until one succeeds
 	Check    Purpose = "check"    // at the end
+	Scenario Purpose = "scenario" // once, as the source of the faults
 	// EarlyCheck is a Check that is repeated if it fails. Its failure is recorded as an unknown outcome, which releases up to
 	// 0.6.0 ignore.
 	EarlyCheck Purpose = "early-check"

@@ -3,18 +3,27 @@ package summary
 import (
 	"fmt"
 	"path"
+	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
-// work counts a trial's operations, or the runs of its drivers.
-func work(m history.Manifest, figures statistics.Statistics) string {
-	if m.Drivers == history.DrivenAlone {
+// work counts a trial's operations, its steps or the runs of its drivers.
+func work(run *history.Run, figures statistics.Statistics) string {
+	m := run.Manifest
+	steps := plural.Count(driverrun.Counted(run, driverrun.Steps), "step")
+	switch {
+	case driverrun.IsScenario(m) && m.Drivers == history.DrivenAlone:
+		return steps
+	case driverrun.IsScenario(m):
+		return fmt.Sprintf("%s, %s (%s answered)", steps, plural.Count(figures.Operations, "operation"), plural.Digits(figures.OK))
+	case m.Drivers == history.DrivenAlone:
 		return fmt.Sprintf("%s of drivers (%s finished)", plural.Count(figures.Operations, "run"), plural.Digits(figures.OK))
 	}
 	return fmt.Sprintf("%s (%s answered)", plural.Count(figures.Operations, "operation"), plural.Digits(figures.OK))
@@ -31,5 +40,22 @@ func (s *Summary) addDriverOutput(v anomaly.Violation) {
 			s.Witness = append(s.Witness, "| "+oneline.Line(line))
 		}
 		s.Add("output", path.Join(history.LogsDir, driverrun.LogsDir, run.LogName())+" in the run's directory")
+	}
+}
+
+// addSteps names the steps of a scenario that have issued the operations of a witness. If the scenario itself has failed,
+// its last steps say more than that operation, or than the faults near it.
+func (s *Summary) addSteps(run *history.Run, v anomaly.Violation) {
+	const lastSteps = 5
+	steps := driverrun.StepsOf(run.Events)
+	if len(v.Witness) == 1 && driverrun.IsFunctionOfScenario(v.Witness[0]) {
+		s.Cause, s.Witness = nil, xslices.Map(steps[max(len(steps)-lastSteps, 0):], func(step driverrun.Step) string {
+			return fmt.Sprintf("%.3f s  %s", step.From.Seconds(), oneline.Line(step.String()))
+		})
+	}
+	for _, step := range steps {
+		if slices.ContainsFunc(v.Witness, step.Issued) {
+			s.Add("step", step.String())
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/promises"
 )
 
@@ -52,6 +53,8 @@ func Reason(runs []Entry) string {
 		return known
 	case len(anomalies) > 0:
 		return OnlyExpected(violators, anomalies)
+	case len(runs) == 1 && driverrun.IsScenario(runs[0].Run.Manifest):
+		return "no violations found in " + plural.Count(driverrun.Counted(runs[0].Run, driverrun.Steps), "step")
 	case len(runs) == 1 && runs[0].Run.Manifest.Drivers == history.DrivenAlone:
 		return "the drivers' own checks found nothing in " + plural.Count(runs[0].Result.Statistics.Operations, "run")
 	case len(runs) == 1:

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
@@ -63,7 +64,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 	}
 	warned := s.addPromises(result)
 	if run.IsTrial() {
-		s.Add("tested", fmt.Sprintf("%s, %s, seed %d", work(run.Manifest, figures), Faults(figures.Faults), run.Manifest.Seed))
+		s.Add("tested", fmt.Sprintf("%s, %s, seed %d", work(run, figures), Faults(figures.Faults), run.Manifest.Seed))
 		s.addRoles(run.Manifest)
 		s.addRestarts(run)
 	}
@@ -73,7 +74,8 @@ func Of(run *history.Run, result checker.Result) Summary {
 			s.Add("the data is", result.Unsettled)
 		}
 	}
-	if s.Verdict == Pass && run.IsTrial() {
+	scenario := driverrun.IsScenario(run.Manifest)
+	if s.Verdict == Pass && run.IsTrial() && (!scenario || run.Manifest.RatePerSecond > 0) { // Steps alone are too sparse.
 		s.addService(figures)
 	}
 	s.addWarnings(xslices.Filter(result.Warnings, func(text string) bool { return !slices.Contains(warned, text) }))
@@ -84,7 +86,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 		return s
 	}
 	restarted := slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Type == history.Restart })
-	if s.Verdict == Pass && run.IsTrial() && !restarted && s.Lost == "" && run.Manifest.Drivers != history.DrivenAlone {
+	if s.Verdict == Pass && run.IsTrial() && !restarted && !scenario && s.Lost == "" && run.Manifest.Drivers != history.DrivenAlone {
 		s.NotTested = append(s.NotTested, "whether the data survives a restart of all nodes")
 	}
 	s.AddSome("fault error", figures.Troubles)
@@ -108,6 +110,7 @@ func (s *Summary) Show(run *history.Run, v anomaly.Violation) {
 	s.Sentence, s.Cause = v.Title()+": "+statement.Sentence, statement.Rows
 	s.Finding = cause.Identity(run, v)
 	s.Witness = WitnessLines(Marked(v), v.Elements, run.History.Untimed)
+	s.addSteps(run, v)
 	s.addDriverOutput(v)
 	if advice := persistenceAdvice(run, v); advice != "" {
 		s.Rows = slices.Insert(s.Rows, 0, Row{Label: "note", Text: advice})

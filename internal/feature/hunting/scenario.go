@@ -1,0 +1,36 @@
+package hunting
+
+import (
+	"context"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/feature/trials"
+)
+
+const (
+	// playSeeds is the default number of seeds of a simulated scenario.
+	playSeeds = 10
+	// countTime is how long the similar runs of a scenario are counted once enough have failed.
+	countTime = 2 * time.Second
+)
+
+// runScenario runs the same trial for each seed, until one fails or has no verdict. It saves the first run whatever its result.
+func (s *search) runScenario(ctx context.Context) (Result, error) {
+	series := &trials.Series{Workers: s.workers, Trial: spec.Trial{Workload: s.workload}.WithDefaults(s.config.Trial.Target.Defaults)}
+	totals := s.newTally(s.firstSeed)
+	totals.savesAll, s.counts = true, true
+	err := s.runSeeds(ctx, series, totals, func(trials.Run) (last bool) {
+		totals.savesAll = false
+		return len(totals.NotRun)+len(totals.Undecided) > 0
+	})
+	if err == nil {
+		err = s.checkWantedRaces(ctx, totals)
+	}
+	result := totals.result()
+	result.scripted, result.Interrupted = true, ctx.Err() != nil
+	if err == nil {
+		s.examine(ctx, result.Findings)
+	}
+	return result, err
+}
