@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
@@ -73,6 +74,22 @@ func Faults(events []history.Event, end time.Duration) []Fault {
 		all = append(all, drawn)
 	}
 	return all
+}
+
+// stepsLane is the lane of a scenario's steps. No family can have that name.
+const stepsLane = "the steps"
+
+// stepBars returns the steps of a scenario, to be drawn like faults. It leaves out those within another, as in an Await.
+func stepBars(events []history.Event) (bars []Fault) {
+	steps := driverrun.StepsOf(events)
+	slices.SortStableFunc(steps, func(a, b driverrun.Step) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(b.To, a.To)) })
+	var end time.Duration
+	for _, step := range steps {
+		if len(bars) < maxFaults && (step.To > end || step.From >= end) {
+			bars, end = append(bars, Fault{Hue: other, Lane: stepsLane, Label: step.Call + " (" + step.Place + ")", From: step.From, To: step.To}), step.To
+		}
+	}
+	return bars
 }
 
 // happened are the events without those that say that a moment is over, and without the

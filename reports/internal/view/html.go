@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
@@ -430,6 +431,10 @@ func newEvent(event history.Event) eventRow {
 		row.What = "only reading repaired " + event.Detail
 	case history.Listens:
 		row.What += " is up"
+	case driverrun.StepEvent:
+		row.What = event.Detail
+	case driverrun.EndEvent:
+		row.What = "the scenario's function has ended"
 	case history.Stall:
 		row.What = "the harness stalled"
 	case history.Restart, history.AgedData:

@@ -129,6 +129,9 @@ func newPackedRun(e Cleaned, moment time.Duration) packedRun {
 		States: states(e.Run, End(e)), Stale: []counts.StaleRead{},
 	}
 	packed.Families = append([]string{}, Lanes(packed.Faults)...)
+	if steps := stepBars(e.Run.Events); len(steps) > 0 {
+		packed.Families, packed.Faults = slices.Insert(packed.Families, 0, stepsLane), append(packed.Faults, steps...)
+	}
 	if stale := e.Result.Staleness; stale != nil {
 		packed.Stale = append(packed.Stale, stale.Oldest...)
 	}

@@ -291,9 +291,11 @@ function drawFaults() {
 		if (x(fault.to) < gutter || from > width) continue
 		const nodes = fault.nodes && fault.nodes.split(" ")
 		pen.fillStyle = paint(fault.hue + "-shade")
-		for (const {lane, y, height} of rows.lanes) if (!nodes || nodes.includes(run.nodes[lane.node])) pen.fillRect(from, y, length, height)
 		pen.fillRect(from, y, length, 14)
-		for (const {y, height} of tracks) pen.fillRect(from, y, length, height)
+		if (fault.lane !== "the steps") {
+			for (const {lane, y, height} of rows.lanes) if (!nodes || nodes.includes(run.nodes[lane.node])) pen.fillRect(from, y, length, height)
+			for (const {y, height} of tracks) pen.fillRect(from, y, length, height)
+		}
 		pen.fillStyle = paint(fault.hue)
 		pen.fillRect(from, y, length, 2)
 		pen.fillRect(from, y, 2, 14)
