@@ -93,12 +93,12 @@ func TestCaughtByScript(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		target   string
-		scenario scenario
+		scenario forced
 		anomaly  anomaly.Name
 		worlds   []string
 	}{
-		{"raft:reads=any", isolatedFollower, anomaly.StaleRead, []string{"sim", "process", "docker"}},
-		{"lww", isolatedFollower, anomaly.StaleRead, []string{"sim", "process", "docker"}},
+		{"raft:reads=any", isolatedFollower(true), anomaly.StaleRead, []string{"sim", "process", "docker"}},
+		{"lww", isolatedFollower(false), anomaly.StaleRead, []string{"sim", "process", "docker"}},
 		{"async", deposedPrimary, anomaly.LostCommit, []string{"sim", "process", "docker"}},
 		{"raft:reads=lease", leaseHolderInThePast, anomaly.StaleRead, []string{"sim", "process", "docker"}},
 	} {
@@ -110,7 +110,7 @@ func TestCaughtByScript(t *testing.T) {
 				case "process":
 					testtier.RealTime(t, "runs a trial among processes")
 					world = processes
-					for _, fault := range c.scenario.script.Needs {
+					for _, fault := range c.scenario.needs {
 						if err := world.Supports(t.Context(), fault); err != nil {
 							t.Skip(err)
 						}
@@ -119,7 +119,7 @@ func TestCaughtByScript(t *testing.T) {
 					if c.target != "raft:reads=lease" { // which needs both a partition and a clock fault
 						testtier.Nightly(t, "is a second partition in containers")
 					}
-					world = inContainers(t, c.scenario.script.Needs...)
+					world = inContainers(t, c.scenario.needs...)
 				}
 				nodetest.WantAnomaly(t, c.scenario.run(t, world, c.target), c.anomaly)
 			})

@@ -68,13 +68,13 @@ func TestFollowersAreBehind(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, options string
-		scenario      scenario
+		scenario      forced
 		anomaly       anomaly.Name
 	}{
-		{"etcd", "reads=serializable", isolatedFollower, anomaly.StaleRead},
-		{"zookeeper", "reads=plain,timeouts=default", isolatedFollower, anomaly.StaleRead},
-		{"etcd", "lease=1s", isolatedLockHolder, anomaly.HeldTwice},
-		{"zookeeper", "session=1s", isolatedLockHolder, anomaly.HeldTwice},
+		{"etcd", "reads=serializable", isolatedFollower(true), anomaly.StaleRead},
+		{"zookeeper", "reads=plain,timeouts=default", isolatedFollower(true), anomaly.StaleRead},
+		{"etcd", "lease=1s", isolatedLockHolder.forced(), anomaly.HeldTwice},
+		{"zookeeper", "session=1s", isolatedLockHolder.forced(), anomaly.HeldTwice},
 	} {
 		t.Run(c.name+" "+c.options, func(t *testing.T) {
 			t.Parallel()

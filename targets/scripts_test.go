@@ -3,6 +3,7 @@ package targets_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -11,127 +12,119 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/feature/scenario"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// A scenario is a script together with the workload whose operations it waits for.
-type scenario struct {
+// A forced violation has a trial whose outcome does not depend on how fast the machine is.
+type forced struct {
+	needs []cluster.Fault
+	apply func(*testing.T, harness.Trial) harness.Trial
+}
+
+func (f forced) run(t *testing.T, world cluster.World, target string) checker.Result {
+	t.Helper()
+	_, result := nodetest.Run(t, f.apply(t, harness.Trial{Target: parse(t, target), World: world, Nodes: 3}))
+	return result
+}
+
+// bySteps forces a violation with the steps of a scenario, whose only operations are on one register.
+func bySteps(steps func(register), needs ...cluster.Fault) forced {
+	return forced{append(needs, cluster.CutFault), func(t *testing.T, trial harness.Trial) harness.Trial {
+		trial.Workload = workloads.Register{}
+		trial, err := scenario.Apply(trial, scenario.Config{T: t, Steps: func(r *scenario.Run) { steps(register{r, new(int64)}) }})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return trial
+	}}
+}
+
+// A register gets a new value in each attempt, so that no write with an unknown outcome can explain an old one.
+type register struct {
+	*scenario.Run
+	last *int64
+}
+
+func (r register) cut(node cluster.Node) { r.Inject("partition:" + node + ":silent") }
+
+// write returns a value that the node has acknowledged.
+func (r register) write(node cluster.Node) int64 {
+	r.Await("a write", func() error {
+		*r.last++
+		return r.Write(node, "x", *r.last)
+	})
+	return *r.last
+}
+
+// read waits until the node returns a value that is wanted.
+func (r register) read(node cluster.Node, wanted func(int64) bool) {
+	r.Await("a read", func() error {
+		value, _, err := r.Read(node, "x")
+		if err == nil && !wanted(value) {
+			return fmt.Errorf("it has %d", value)
+		}
+		return err
+	})
+}
+
+func anyValue(int64) bool { return true }
+
+// isolatedFollower forces a stale read where any node answers reads from its own copy.
+func isolatedFollower(hasLeader bool) forced {
+	return bySteps(func(r register) {
+		leader := "n1"
+		if hasLeader {
+			leader = r.Leader()
+		}
+		follower := r.Nodes()[(slices.Index(r.Nodes(), leader)+1)%len(r.Nodes())]
+		written := r.write(leader)
+		r.read(follower, func(value int64) bool { return value == written })
+		r.cut(follower)
+		r.write(leader)
+		r.read(follower, anyValue)
+	})
+}
+
+// leaseHolderInThePast forces a stale read where the leader trusts a lease by its wall clock.
+var leaseHolderInThePast = bySteps(func(r register) {
+	leader := r.Leader()
+	r.write(leader)
+	r.read(leader, anyValue) // which takes the lease
+	r.Inject("clock:" + leader + ":offset=-1h")
+	r.cut(leader)
+	r.write(r.Leader(leader))
+	r.read(leader, anyValue)
+}, cluster.ClockFault)
+
+// deposedPrimary forces a lost commit where a primary acknowledges before it replicates.
+var deposedPrimary = bySteps(func(r register) {
+	primary := r.Leader()
+	r.cut(primary)
+	lost := r.write(primary)
+	r.Leader(primary)
+	r.Heal()
+	r.read(primary, func(value int64) bool { return value != lost })
+})
+
+// A scripted trial has a script, and the workload whose operations that waits for.
+type scripted struct {
 	workload func() harness.Workload
 	script   nodetest.Script
 }
 
-func (s scenario) run(t *testing.T, world cluster.World, target string) checker.Result {
-	t.Helper()
-	_, result := nodetest.Run(t, s.script.Apply(harness.Trial{
-		Target: parse(t, target), World: world, Workload: s.workload(), Nodes: 3, Rate: 100,
-		Quiet: 500 * time.Millisecond, Recovery: time.Second, Timeout: time.Second,
-	}))
-	return result
+func (s scripted) forced() forced {
+	return forced{s.script.Needs, func(_ *testing.T, trial harness.Trial) harness.Trial {
+		trial.Workload, trial.Rate = s.workload(), 100
+		trial.Quiet, trial.Recovery, trial.Timeout = 500*time.Millisecond, time.Second, time.Second
+		return s.script.Apply(trial)
+	}}
 }
-
-// A splitSet is the set workload in which every other client only reads, so that reads continue on a
-// node whose adds hang. Unlike an old value of a register, a missing element cannot be explained by
-// a concurrent update.
-type splitSet struct{ workloads.Set }
-
-func (splitSet) Generators(workers []harness.Worker) []harness.Generator {
-	generators := workloads.Set{}.Generators(workers)
-	for i, reader := range (workloads.Set{ReadPercent: 100}).Generators(workers) {
-		if i%2 == 1 {
-			generators[i] = reader
-		}
-	}
-	return generators
-}
-
-func oneSet() harness.Workload { return splitSet{} }
 
 func through(node cluster.Node, kind history.Kind) func(history.Operation) bool {
 	return func(o history.Operation) bool { return o.Node == node && o.Kind == kind }
 }
-
-// awaitStaleRead waits until an isolated node has answered a read after the other nodes have added
-// an element.
-func awaitStaleRead(ctx context.Context, s *nodetest.Stage, isolated cluster.Node) error {
-	_, err := s.Await(ctx, "an add through the other nodes", func(o history.Operation) bool { return o.Node != isolated && o.Kind == history.Add })
-	if err != nil {
-		return err
-	}
-	_, err = s.Await(ctx, "a read through the isolated node", through(isolated, history.ReadAll))
-	return err
-}
-
-// isolatedFollower forces a stale read where any node answers reads from its own copy.
-var isolatedFollower = scenario{oneSet, nodetest.Script{
-	Needs: []cluster.Fault{cluster.CutFault},
-	Steps: func(ctx context.Context, s *nodetest.Stage) (err error) {
-		var leader cluster.Node
-		if s.Leader != nil {
-			if leader, err = s.AwaitLeader(ctx); err != nil {
-				return err
-			}
-		}
-		nodes := s.Cluster.Nodes()
-		follower := nodes[(slices.Index(nodes, leader)+1)%len(nodes)]
-		if _, err := s.Await(ctx, "a read through the follower", through(follower, history.ReadAll)); err != nil {
-			return err
-		}
-		if err := s.Isolate(ctx, follower); err != nil {
-			return err
-		}
-		return awaitStaleRead(ctx, s, follower)
-	},
-}}
-
-// leaseHolderInThePast forces a stale read where the leader trusts a lease by its wall clock.
-var leaseHolderInThePast = scenario{oneSet, nodetest.Script{
-	Needs: []cluster.Fault{cluster.CutFault, cluster.ClockFault},
-	Steps: func(ctx context.Context, s *nodetest.Stage) error {
-		leader, err := s.AwaitLeader(ctx)
-		if err != nil {
-			return err
-		}
-		if _, err := s.Await(ctx, "a read that takes the lease", through(leader, history.ReadAll)); err != nil {
-			return err
-		}
-		if err := s.Isolate(ctx, leader); err != nil {
-			return err
-		}
-		if err := s.SetClock(ctx, leader, cluster.Clock{Offset: -time.Hour}); err != nil {
-			return err
-		}
-		return awaitStaleRead(ctx, s, leader)
-	},
-}}
-
-// deposedPrimary forces a lost commit where a primary acknowledges before it replicates.
-var deposedPrimary = scenario{oneSet, nodetest.Script{
-	Needs: []cluster.Fault{cluster.CutFault},
-	Steps: func(ctx context.Context, s *nodetest.Stage) error {
-		primary, err := s.AwaitLeader(ctx)
-		if err != nil {
-			return err
-		}
-		if err := s.Isolate(ctx, primary); err != nil {
-			return err
-		}
-		lost, err := s.Await(ctx, "an add through the isolated primary", through(primary, history.Add))
-		if err != nil {
-			return err
-		}
-		if _, err := s.AwaitLeader(ctx, primary); err != nil {
-			return err
-		}
-		if err := s.Heal(ctx); err != nil {
-			return err
-		}
-		_, err = s.Await(ctx, "the old primary to give up the element", func(o history.Operation) bool {
-			return through(primary, history.ReadAll)(o) && !slices.Contains(o.Output.Ints(), lost.Input.At(0))
-		})
-		return err
-	},
-}}
 
 // discardedUpdates has an isolated leader acknowledge updates, and then heals the cluster under another leader.
 var discardedUpdates = nodetest.Script{
@@ -159,7 +152,7 @@ var discardedUpdates = nodetest.Script{
 // isolatedLockHolder forces two holders of a lock that expires with a lease or session. Clients
 // contend for one lock, and the first holder keeps it while it cannot reach its node. The nodes stay
 // connected, so no election is needed.
-var isolatedLockHolder = scenario{
+var isolatedLockHolder = scripted{
 	func() harness.Workload {
 		return &workloads.Lock{Locks: 1, LockLife: time.Hour, Hold: 40 * time.Second, LongHold: 40 * time.Second}
 	},
@@ -187,7 +180,7 @@ var isolatedLockHolder = scenario{
 // reaches a majority. A correct Raft elects no leader then, so the script ends only if the follower
 // wins with votes that it should not get. Clients only overwrite one register, which hides the lost
 // entries from them.
-var laggardAtTheCentre = scenario{
+var laggardAtTheCentre = scripted{
 	func() harness.Workload {
 		return workloads.Register{Keys: 1, KeyLife: time.Hour, ReadPercent: -1, CompareAndSetPercent: -1}
 	},

@@ -18,7 +18,7 @@ const scriptTimeout = 2 * time.Minute
 
 // A Script forces a violation. Its steps inject faults and then wait until the clients have
 // performed the operations that expose the bug, so the outcome does not depend on how fast the
-// machine is.
+// machine is. Where the steps can issue the operations themselves, use package scenario instead.
 type Script struct {
 	Needs []cluster.Fault
 	Steps func(context.Context, *Stage) error
@@ -107,17 +107,6 @@ func (s *Stage) Cut(ctx context.Context, node cluster.Node, others ...cluster.No
 			return s.Cluster.SetLinks(ctx, links, cluster.Condition{Cut: cluster.Silent})
 		}
 		return s.Cluster.SetLinks(ctx, links, cluster.Condition{})
-	})
-}
-
-// SetClock changes the node's clock.
-func (s *Stage) SetClock(ctx context.Context, node cluster.Node, clock cluster.Clock) error {
-	event := history.Event{Family: history.FamilyClock.Name, Nodes: []string{node}, Clock: &clock}
-	return s.inject(ctx, event, func(ctx context.Context, active bool) error {
-		if active {
-			return s.Cluster.SetClock(ctx, node, clock)
-		}
-		return s.Cluster.SetClock(ctx, node, cluster.Clock{})
 	})
 }
 
