@@ -174,7 +174,7 @@ func TestWhen(t *testing.T) {
 		}
 		w := newWatch([]fault{{injection: test.s.picks[0].injection}})
 		for _, node := range []cluster.Node{"n1", "n2"} {
-			w.see(node, test.line)
+			w.reportingTo(w)(node, test.line)
 		}
 		if came := w.take(); len(came) != 1 {
 			t.Errorf("%q was not seen: %v", test.line, came)
