@@ -49,6 +49,9 @@ const (
 	command  load = "command"
 	function load = "function"
 	suite    load = "suite"
+	// These are scenarios, with and without a workload beside their steps.
+	beside load = "beside"
+	steps  load = "steps"
 )
 
 type defect struct {
@@ -112,15 +115,16 @@ func plain(t topology, l load, d defect) cell {
 func allCells() []cell {
 	var cells []cell
 	for _, t := range []topology{single, replicas, dependency, worker} {
-		for _, l := range []load{client, command, function, suite} {
+		for _, l := range []load{client, command, function, suite, beside, steps} {
 			for _, d := range []defect{none, hangs, refuses, oneNode, cured, slow, oneRefuses, oneCured, refusalCured} {
-				if !d.oneNode || len(t.servers) > 1 {
+				unobserved := l == steps && (d.Manner == wire.Refuses || d.After == wire.FirstRestart)
+				if !unobserved && (!d.oneNode || len(t.servers) > 1) {
 					cells = append(cells, plain(t, l, d))
 				}
 			}
 		}
 	}
-	for _, l := range []load{client, command, function} {
+	for _, l := range []load{client, command, function, beside} {
 		cells = append(cells,
 			cell{topology: single, load: l, defect: stalls, bound: tightBound},
 			cell{topology: worker, load: l, defect: stalls, bound: tightBound},

@@ -9,7 +9,10 @@
 //	worker      the same, and a node that has no port
 //
 // The load is a client or a function of a rashomontest.System, or a command or an Antithesis suite of a target file.
-// The drivers' own check only pings, so it finds no defect. A restart triggers these, under a recovery timeout of 10 s:
+// It may also be a scenario, with a workload beside its steps or with the steps alone. Steps alone send no compare-and-set,
+// and nothing between two faults, so they have no cells for defects that need those.
+// The drivers' own check only pings, and a scenario asserts nothing after a fault, so neither finds a defect.
+// A restart triggers these, under a recovery timeout of 10 s:
 //
 //	none              pass
 //	slow              pass         the servers start late and answer late; they get the default timeout

@@ -26,6 +26,8 @@ func TestMatrix(t *testing.T) {
 		plain(dependency, function, cured),
 		plain(worker, client, slow),
 		plain(single, function, cached),
+		plain(replicas, steps, oneNode),
+		plain(dependency, beside, refuses),
 		{topology: worker, load: function, defect: stalls, bound: tightBound},
 		{topology: dependency, load: function, defect: stallsAfterCut, bound: tightBound},
 		{topology: dependency, load: function, defect: waitsForTCP, bound: tightBound},
@@ -45,6 +47,7 @@ func TestInProcesses(t *testing.T) {
 		plain(replicas, command, oneNode),
 		plain(worker, function, slow),
 		plain(single, command, cached),
+		plain(replicas, steps, oneNode),
 	)
 }
 

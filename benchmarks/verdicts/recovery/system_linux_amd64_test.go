@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/rashomon-io/rashomon/benchmarks/verdicts/recovery/testdata/wire"
+	"github.com/rashomon-io/rashomon/internal/feature/scenario"
 	"github.com/rashomon-io/rashomon/rashomontest"
 )
 
@@ -37,7 +39,7 @@ func (c cell) system(service, world string) rashomontest.System {
 	if c.health {
 		system.Roles[0].Health = ping
 	}
-	if c.load == client {
+	if c.hasClient() {
 		system.Dial = func(_ context.Context, address string) (rashomontest.Client, error) {
 			return registers{address}, nil
 		}
@@ -54,6 +56,23 @@ func (c cell) system(service, world string) rashomontest.System {
 		},
 	}
 	return system
+}
+
+func (c cell) hasClient() bool { return c.load == client || c.load == beside || c.load == steps }
+
+// play uses every server, and then injects the cell's faults at their times. It asserts nothing afterwards.
+func (c cell) play(s *scenario.Run) {
+	for i, node := range c.servers {
+		s.Await("the load", func() error { return wire.Load(s.Context(), s.Address(node), i, 0) })
+		s.Await("a write", func() error { return s.Write(node, "x", int64(i)) })
+	}
+	began := time.Now()
+	for _, f := range c.faults() {
+		time.Sleep(f.at - time.Since(began))
+		s.Inject(f.word)
+		time.Sleep(f.lasts)
+		s.Heal()
+	}
 }
 
 func ping(ctx context.Context, address string) error { return wire.Require(ctx, address, "ping") }

@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/feature/scenario"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -150,16 +151,21 @@ func (c cell) trial(world, service, dir string) (trial harness.Trial, err error)
 		trial.Duration = f.at + f.lasts + runTimeout
 	}
 	trial.Nemesis = script
-	if c.load == client {
+	if c.load == steps {
+		trial.Workload, trial.Rate, trial.Quiet, trial.Recovery = workloads.Register{}, 0, 0, 0
+	} else if c.hasClient() {
 		trial.Workload, trial.Rate = workloads.Register{}, clientRate
 		trial.Quiet = clientWarmUp
 	} else if trial.Workload, err = workloads.ByName("drivers"); err != nil {
 		return trial, err
 	}
-	if c.load == client || c.load == function {
+	if c.hasClient() || c.load == function {
 		trial.Target, err = c.system(service, world).Target()
 	} else {
 		trial.Target, err = fromfile.Target(filepath.Join(dir, targetFile))
+	}
+	if err == nil && (c.load == beside || c.load == steps) {
+		return scenario.Apply(trial, scenario.Config{T: new(testing.T), Steps: c.play, Beside: c.load == beside})
 	}
 	return trial, err
 }

@@ -135,6 +135,7 @@ var origins = []origin{
 	{name: "Compare", command: "go test -run ^TestCompare$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestCompare$", shrinks: true, nightly: true},
 	{name: "Run", command: "go test -run ^TestRun$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestRun$", shrinks: true},
 	{name: "Hunt", command: "go test -run ^TestHunt$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestHunt$", shrinks: true, nightly: true},
+	{name: "Play", command: "go test -run ^TestPlay$ -rashomon.seed=1 -rashomon.seeds=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestPlay$"},
 	{name: "Check", command: "rashomon test -run ^TestCheck$", replay: "RASHOMON_REPLAY=$RUN rashomon test -v -run ^TestCheck$", nightly: true},
 	{name: "old command", command: "rashomon run store.yaml" + trialFlags, old: true, nightly: true},
 	{name: "old Run", command: "go test -run ^TestRun$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestRun$", shrinks: true, old: true, nightly: true},
@@ -178,6 +179,10 @@ func (o origin) act(t *testing.T, c checkout) {
 		}
 		c.run(t, code, "RUN='"+dir+"'; "+line, pattern)
 	}
+	if o.name == "Play" {
+		o.actOnScenario(t, c, run, replay)
+		return
+	}
 	replay(run, 1, "stale read|lost commit")
 
 	shrunk := ""
@@ -207,6 +212,19 @@ func (o origin) act(t *testing.T, c checkout) {
 			replay(dir, 0, confirmed)
 		}
 	}
+}
+
+// actOnScenario tests that each action runs the function again. No timed schedule would have its assertion.
+func (o origin) actOnScenario(t *testing.T, c checkout, run string, replay func(dir string, code int, pattern string)) {
+	const test, failure = "go test -v -run ^TestPlay$", `_test.go:\d+: x is gone`
+	replay(run, 1, failure)
+	c.run(t, 1, "rashomon check "+run, failure)
+	c.run(t, -1, "rashomon shrink "+run, "remove steps")
+	c.run(t, -1, "rashomon explain --for 2s "+run, `similar runs +\d+ of \d+ fail`)
+	c.run(t, 1, test, "still has a saved failure")
+	c.edit(t, "server/main.go", "syncs = false", "syncs = true")
+	replay(run, 0, confirmed)
+	c.run(t, 0, test+" -rashomon.seeds=1", confirmed)
 }
 
 // actOnSavedFailure tests the failures in testdata: the test's own, and the one that shrink --test has written for a run.

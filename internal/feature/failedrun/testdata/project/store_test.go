@@ -27,6 +27,22 @@ var store = rashomontest.System{
 func TestRun(t *testing.T)  { rashomontest.Run(t, store) }
 func TestHunt(t *testing.T) { rashomontest.Hunt(t, store) }
 
+// The claim allows the loss, so only the assertion shows it.
+func TestPlay(t *testing.T) {
+	system := store
+	system.Workload, system.Faults, system.Allow = "", "", []string{"stale read", "lost commit"}
+	rashomontest.Play(t, system, func(s *rashomontest.Scenario) {
+		s.Await("a write", func() error { return s.Write("n1", "x", 1) })
+		s.Inject("powerloss:n1:unsynced")
+		s.Heal()
+		var found bool
+		s.Await("a read", func() (err error) { _, found, err = s.Read("n1", "x"); return err })
+		if !found {
+			s.Error("x is gone")
+		}
+	})
+}
+
 func TestCompare(t *testing.T) { rashomontest.Compare(t, store, store) }
 
 func TestCheck(t *testing.T) {
