@@ -36,7 +36,8 @@ func goList(arguments ...string) (string, error) {
 }
 
 func newSnippetChecker(t *testing.T) snippetChecker {
-	list, err := goList("std", "./...", "github.com/anishathalye/porcupine", "github.com/testcontainers/testcontainers-go", "github.com/testcontainers/testcontainers-go/wait")
+	list, err := goList("std", "./...", "github.com/anishathalye/porcupine", "github.com/testcontainers/testcontainers-go", "github.com/testcontainers/testcontainers-go/wait",
+		"github.com/stretchr/testify/require")
 	if err != nil {
 		t.Fatal(err)
 	}
