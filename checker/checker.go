@@ -127,7 +127,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 		result.leave("The history is truncated, and the missing part may contain a violation.")
 	}
 	var driven Promises
-	if run.Manifest.Drivers != "" {
+	if run.Manifest.Drivers != "" && !driverrun.IsUnloaded(run.Manifest) {
 		driven = Promises{result.checkDrivers(comparing, run, driverRuns, options)}
 	}
 	result.markKnown(run, claim, data.report)

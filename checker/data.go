@@ -46,6 +46,8 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 		data.unaccounted = r.Statistics.Writes
 	}
 	switch {
+	case m.name == Set.name && claim.DefersWork():
+		data.holdsNone, data.unchecked = true, "a missing effect counts as work that was never done"
 	case m.function || m.name == Lease.name:
 		data.unchecked = opaque
 	case ordered || m.promise != "": // the model's own verdict covers the final reads

@@ -166,7 +166,7 @@ var TotalQueue = Model{
 //
 // A process that was granted a lock holds it until it gives it back, or is gone.
 // Locks that expire are locks all the same: one that expires while its holder is
-// alive, and believes in it, is what is to be found.
+// alive, and believes in it, is what is to be found, unless the claim has a "lock lease".
 //
 //   - lock held twice: a hold began while another process certainly held the lock.
 //   - token went back: a later hold's token is no greater than an earlier one's.
@@ -192,6 +192,7 @@ func lockModel(reentrant bool) Model {
 		judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 			answer, lock := locks.Decide(ctx, run, options.Budget.court(), reentrant)
 			result.take(answer)
+			result.Warnings = append(result.Warnings, locks.SuggestLease(run, answer.Violations)...)
 			result.Lock = lock
 		},
 	}

@@ -40,6 +40,9 @@ func (t *Trial) driven() history.Driven {
 // hasClients reports whether the workload has operations besides the runs of drivers.
 func (t *Trial) hasClients() bool { return t.driven() != history.DrivenAlone }
 
+// isUnloaded reports whether the trial has neither clients nor drivers.
+func (t *Trial) isUnloaded() bool { return !t.hasClients() && t.Workload.Name() == driverrun.NoLoad }
+
 // hasFinishedDriving reports whether a node's exit is the regular end of its load.
 func (t *Trial) hasFinishedDriving(node cluster.Node, status string) bool {
 	return t.layout.IsDriver(node) && status == commands.Exit(0).Error()
@@ -47,11 +50,16 @@ func (t *Trial) hasFinishedDriving(node cluster.Node, status string) bool {
 
 // validateDrivers refuses what a trial without clients cannot do.
 func (t *Trial) validateDrivers() error {
+	if t.isUnloaded() {
+		t.Target.Drivers = drivers.Pair{}.Plan
+	}
 	switch {
 	case t.hasClients():
 		return nil
 	case t.Target.Drivers == nil:
 		return fmt.Errorf("trial: %s has no drivers; add them, or choose another workload", t.Target)
+	case t.isUnloaded() && (t.Concurrency > 1 || t.Operations > 0 || t.hasCases()):
+		return fmt.Errorf("trial: numbers of clients or operations, and comparisons, need a client, but %s runs without one", t.Target)
 	case t.Concurrency > 1 || t.Operations > 0:
 		return errors.New("trial: the numbers of clients and of operations do not apply to drivers; to run loads side by side, set the load's parallel")
 	case t.hasCases():
@@ -64,7 +72,7 @@ func (t *Trial) validateDrivers() error {
 // worldFaults returns the faults that the world must prepare for. It counts the traffic of a load only on the clients' links.
 func (t *Trial) worldFaults(ctx context.Context) []cluster.Fault {
 	needs := t.needs()
-	if t.Target.Drivers != nil && !t.Target.Services.Commands && !slices.Contains(needs, cluster.ClientFault) && t.World.Supports(ctx, cluster.ClientFault) == nil {
+	if t.Target.Drivers != nil && !t.isUnloaded() && !t.Target.Services.Commands && !slices.Contains(needs, cluster.ClientFault) && t.World.Supports(ctx, cluster.ClientFault) == nil {
 		return append(slices.Clip(needs), cluster.ClientFault)
 	}
 	return needs
@@ -102,6 +110,8 @@ type source struct {
 	// These are fields of a Stage.
 	serves  func(cluster.Node, time.Duration) bool
 	updated func(time.Duration) []cluster.Node
+	// led is that of a pacing.Config.
+	led func() time.Duration
 }
 
 // startDrivers starts the drivers, if there are any, and chooses the trial's source.
@@ -117,12 +127,16 @@ func (r *run) startDrivers(ctx context.Context, w *workers) source {
 			calibrate: func(context.Context) error { return nil },
 			finish: func(ctx, _ context.Context, _ time.Duration) error {
 				unrecovered := r.awaitDrivers(ctx)
+				r.awaitOneLeader(ctx)
 				r.begin(history.Final)
 				r.drivers.Check(ctx, unrecovered)
 				return r.failure(ctx)
 			},
 		}
 		recording.Completed, r.load.Beside, r.recovery.Ledger = r.pacer.inform, r.drivers.Ended(), r.drivers.Ledger
+	}
+	if r.isUnloaded() && r.leading != nil {
+		s.quick, s.led = true, r.leading.Led
 	}
 	if r.drivers != nil {
 		r.drivers.Start(ctx, recording)

@@ -25,7 +25,9 @@ func (t *Trial) finalReads(l *load.Load, w *workers) final.Reads {
 		_, _, proven := t.partialCheck().violation(ctx)
 		return proven
 	}
-	return final.Reads{Load: l, Limits: t.limits(), Generator: w.final, HasFailed: hasFailed, Logf: t.tell}
+	waits := t.limits()
+	waits.ClockError = l.Situation.ClockError()
+	return final.Reads{Load: l, Limits: waits, Generator: w.final, HasFailed: hasFailed, Logf: t.tell}
 }
 
 // readBack returns the check that follows the final reads.

@@ -34,7 +34,7 @@ type targetLeaders struct {
 
 // ask asks the target for all claims and, if aim is set or it cannot list them, for its Leader.
 func (l targetLeaders) ask(ctx context.Context, aim bool) (answer leaderAnswer, err error) {
-	lists := l.target.Leaderships != nil || l.target.Leaders != nil
+	lists := l.target.listsLeaders()
 	if lists && (!aim || l.target.Leader == nil) {
 		answer.claims, err = l.listClaims(ctx)
 		return answer, err

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"errors"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"reflect"
 	"time"
 
@@ -29,7 +30,8 @@ func (r *run) writeManifest() error {
 		Derived:  history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate},
 		Replayed: replayed, Test: call.Name, TestFlags: call.Flags, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
 	}
-	if driverrun.IsScenario(r.manifest) { // Earlier releases would find that it has tested too little.
+	newClaim := r.policy().Needs(guarantee.Leaders | guarantee.LateEffects | guarantee.LongHolds)
+	if driverrun.IsScenario(r.manifest) || r.isUnloaded() || newClaim { // Earlier releases would give another verdict.
 		r.manifest.Version = fileversion.SupervisedTrial
 	}
 	settings.Copy(&r.manifest, *r.Trial)

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"github.com/rashomon-io/rashomon/harness/internal/leading"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -30,6 +31,9 @@ type faultPacer struct {
 // minLeaderPoll is the shortest pause between two queries for a new leader.
 const minLeaderPoll = 50 * time.Millisecond
 
+// overlapMargin lets the queries of both leaders prove an overlap that is longer than the bound.
+const overlapMargin = 1500 * time.Millisecond
+
 // start creates the pacer at the beginning of the faults phase.
 func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) {
 	p.leaders = leaders
@@ -37,12 +41,16 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) 
 	if !s.quick {
 		extends, allowance = false, 0
 	}
-	var bound time.Duration
+	var bound, overlap time.Duration
+	if p.trial.policy().Needs(guarantee.Leaders) {
+		overlap = p.trial.limits().Outlasted(guarantee.Leaders) + overlapMargin
+	}
 	if p.trial.policy().Available() == "" {
 		bound = p.trial.limits().Outlasted(guarantee.LongFault)
 	}
 	pacer := pacing.New(pacing.Config{
 		Began: began, Ledger: p.recovery.Ledger, Extends: extends, Allowance: allowance, Undecided: p.recovery.Undecided, Bound: bound,
+		Overlap: overlap, Led: s.led,
 		Limit: p.trial.failoverTimeout(), LimitText: p.trial.describeTimeout("Failover", p.trial.failoverTimeout()),
 		Recovery: p.recoveryTimeout, Timeout: p.trial.Timeout, Waits: p.trial.Waits, Kinds: s.kinds(),
 		Stateless: p.trial.frontNodes(), HasLeader: p.leaders != nil, NoFailover: p.trial.Target.NoFailover,
@@ -50,8 +58,12 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) 
 	})
 	if p.leaders != nil {
 		pacer.Leaders(0, 0, p.leaders.healthy)
+		rivals := leading.Rivals{Together: p.trial.layout.Together, Recorder: p.load.Recorder}
 		p.leaders.answered = func(took time.Duration, claims []pacing.Leadership) {
 			now := p.load.Recorder.Now()
+			if p.trial.Target.Leaderships != nil || !p.trial.Target.listsLeaders() { // Leaders may list those of several shards.
+				rivals.Note(claims)
+			}
 			p.recordAll(pacer.Leaders(now-took, now, claims))
 		}
 	}

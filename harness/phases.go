@@ -42,6 +42,8 @@ func (r *run) phases(ctx, clean context.Context) error {
 	if r.aging.Ages {
 		sample = readback.NewSample(r.Workload.Name(), r.load.Generators, MaxConcurrency)
 	}
+	r.watchLeaders(ctx)
+	defer r.stopLeaders()
 	r.source = r.startDrivers(ctx, workers)
 	r.load.Start(ctx)
 	defer r.load.Stop()
@@ -53,6 +55,9 @@ func (r *run) phases(ctx, clean context.Context) error {
 	defer r.recovery.Nodes.Survey(ctx, xslices.Filter(r.members.Nodes(), r.surveys), warm)()
 	r.load.Wait(clean, r.Quiet, r.Operations)
 	unanswered := r.source.calibrate(clean)
+	if unanswered == nil {
+		unanswered = r.awaitFirstLeader(clean)
+	}
 	close(warm)
 	if r.Age > 0 && r.watch.sawCrash() { // which is a violation, and explains the silence
 		unanswered = nil
@@ -136,6 +141,7 @@ func (r *run) finishClients(ctx, clean context.Context, healed time.Duration, wo
 		r.begin(history.Final)
 		return nil
 	}
+	r.awaitOneLeader(ctx)
 	if r.drivers != nil && !r.measured {
 		r.drivers.Check(ctx, r.awaitDrivers(ctx))
 	}
@@ -150,6 +156,7 @@ func (r *run) finishClients(ctx, clean context.Context, healed time.Duration, wo
 		if r.automatic.duration {
 			reads.OutlastBounds(ctx, min(r.Quiet, r.healed), r.restartsAtEnd()) // The warm-up may have ended early.
 		}
+		reads.AwaitRepeats(ctx)
 		reads.DetectReadRepair(ctx, workers.unread.Keys())
 		readBack = r.readBack(reads)
 	}

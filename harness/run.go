@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/rashomon-io/rashomon/harness/internal/leading"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -66,11 +67,13 @@ type run struct {
 	pacer    *faultPacer
 	recovery *recovery.Waiter
 	meter    *coverage.Meter
+	leading  *leading.Watcher        // nil unless the trial records who leads
 	catchUp  func() *history.CatchUp // waits for the replicas, once
 
 	firstTraffic func() driving.Traffic    // of the drivers, until the first fault
 	tried        map[history.Counter]int64 // what they have tried since then
 	stopWatching func()                    // the restarted nodes
+	stopLeaders  func()
 
 	manifest  history.Manifest // as it was last written
 	startup   time.Duration    // until the cluster served
@@ -277,7 +280,9 @@ func (r *run) record(ctx context.Context) (err error) {
 	r.clients.crashes.watching.Store(true)
 	r.assembleLoad(sessions)
 	r.watch.recordBy(r.recordCrash)
-	if !r.hasClients() {
+	if r.isUnloaded() {
+		r.load.Describe = func() string { return "no requests" }
+	} else if !r.hasClients() {
 		r.load.Describe = r.drivers.Describe
 	}
 	stopSampling := r.prober.StartSampling(ctx)

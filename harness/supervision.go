@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"maps"
 	"slices"
 
@@ -80,8 +81,9 @@ func (r *run) recordCrash(exit history.Event) {
 }
 
 // markSupervised keeps earlier releases, to which every exit is a crash, from reading a run with exits that may be allowed.
+// They do not know the event of rival leaders either.
 func (r *run) markSupervised(recorded *history.Run) error {
-	if !slices.ContainsFunc(recorded.Events, mayBeAllowed) {
+	if !slices.ContainsFunc(recorded.Events, func(e history.Event) bool { return mayBeAllowed(e) || e.Type == leadership.RivalsEvent }) {
 		return nil
 	}
 	r.manifest.Version, recorded.Manifest.Version = fileversion.SupervisedTrial, fileversion.SupervisedTrial

@@ -107,6 +107,9 @@ func (t Trial) Longest() time.Duration {
 	longest := 2*start + pacing.MaxWarmUp + t.Quiet + duration + t.Recovery + maxFinalTimeout
 	longest += pacing.MaxWaits*t.failoverTimeout() + limits.MaxSettleTimeouts*waits.Settle() + cmp.Or(t.Timeouts.Recovery, max(startupFactor*start, recoveryAttempts*t.Timeout)) + t.Timeouts.Membership
 	longest += 2*(waits.Outlasted(guarantee.CalmForBound)+waits.Outlasted(guarantee.OldUpdates)+waits.Outlasted(guarantee.FaultsApart)+waits.Outlasted(guarantee.LongFault)) + limits.ReplicaRetry
+	if waits.Claim.Needs(guarantee.LateEffects | guarantee.Leaders) {
+		longest += 3*(waits.CatchUp(true)+waits.Outlasted(guarantee.Leaders)) + 2*cmp.Or(t.Timeouts.Recovery, defaultRecoveryTimeout)
+	}
 	longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) // for one wait between the faults
 	if t.Target.Drivers != nil {                                // for the first load, for restarted nodes, and before a check is repeated
 		longest += 2*start + waits.Cache()

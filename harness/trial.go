@@ -223,7 +223,7 @@ func (t *Trial) resolveClaim() error {
 	if err := policy.Validate(t.Target.Claim, t.Target.String(), own); err != nil {
 		return fmt.Errorf("trial: %w", err)
 	}
-	return nil
+	return t.validateOneLeader()
 }
 
 // policy compiles the target's claim, which resolveClaim has narrowed to the workload.

@@ -38,6 +38,8 @@ func List(own ...Family) []Entry {
 		Entry{"kill:for=10ms", "heal each fault after about this long; for=always injects one fault that lasts the whole phase"},
 		Entry{"kill:every=500ms", "inject at random times, this far apart on average, independently of the other faults"},
 		Entry{"latency:all:delay=5ms", "delay traffic by this much on average"},
+		Entry{"no-clock", "leave one family out of all, or out of the default faults of a run or a hunt"},
+		Entry{"max-skew=2s", "keep every clock within this much of the right time"},
 		Entry{"clock:one:offset=-1h", "make a clock jump by exactly this much"},
 		Entry{"latency:stall:writes=8", "stall or cut at one of the next 8 writes, instead of the next"},
 		Entry{"latency:stall:quiet=300ms", "stall or cut only a connection that is new, or has sent nothing for this long"},

@@ -22,6 +22,8 @@ const (
 	quickRestart = time.Millisecond
 	// openingRest follows each opening fault, so that the replicas can synchronize.
 	openingRest = 3 * time.Second
+	// skewOfLateEffects is small enough for a trial to wait for work that a wrong clock has put off.
+	skewOfLateEffects = 5 * time.Second
 )
 
 // ForClaim returns the schedule that tests a claim, and how much longer its faults phase should be. A
@@ -35,6 +37,10 @@ const (
 // Under "unavailable for at most D", it opens with a partition of the leader and a kill of the leader that both outlast
 // D, if the system claims to be available without some nodes.
 //
+// Under "one leader within D", it opens with a pause and a partition of the leader that both outlast D.
+//
+// Under "at least once" and "exactly once", clock errors stay within five seconds, unless the schedule sets their size.
+//
 // One large clock error allows any order of writes from then on. Under "last writer wins", the errors in the
 // first half of the phase are therefore small, unless the schedule names their mode.
 func (s Schedule) ForClaim(claim history.Claim) (adapted harness.Nemesis, extra time.Duration) {
@@ -47,6 +53,8 @@ func (s Schedule) ForClaim(claim history.Claim) (adapted harness.Nemesis, extra 
 	if s.outageBound > maxExtendedBound { // It must not take the opening from a shorter bound on loss.
 		s.outageBound = 0
 	}
+	s.lateEffects, s.leaderBound = needs.Needs(guarantee.LateEffects), needs.Bound(guarantee.Leaders)
+	s.oneLeader = needs.Needs(guarantee.Leaders) && s.leaderBound <= maxExtendedBound
 	if s.lossBound <= maxExtendedBound {
 		_, extra = s.opening()
 	}
@@ -64,7 +72,7 @@ func (s Schedule) opening() (faults []openingFault, length time.Duration) {
 	// The command that repeats a paced run may name the default interval.
 	ownInterval := s.Interval != 0 && s.Interval != DefaultInterval
 	ownTimes := slices.ContainsFunc(s.picks, func(p pick) bool { return p.independent() || p.moment != noMoment })
-	if s.lossBound+s.outageBound == 0 || len(s.picks) == 0 || ownInterval || ownTimes {
+	if s.lossBound+s.outageBound == 0 && !s.oneLeader || len(s.picks) == 0 || ownInterval || ownTimes {
 		return nil, 0
 	}
 	length = s.lossBound + boundMargin
@@ -82,6 +90,12 @@ func (s Schedule) opening() (faults []openingFault, length time.Duration) {
 	if s.outageBound > 0 {
 		outlasts := s.outageBound + max(s.outageBound/10, boundMargin)
 		add(s.atLeader(&kill, &powerLoss, &stop, &pause), outlasts)
+		cut = max(cut, outlasts)
+	}
+	if s.oneLeader {
+		outlasts := s.leaderBound + boundMargin
+		add(s.atLeader(&pause), outlasts)
+		length += max(outlasts-openingRest, 0) // The old leader runs again only now.
 		cut = max(cut, outlasts)
 	}
 	add(s.atLeader(&partition), cut)

@@ -84,13 +84,17 @@ type Schedule struct {
 	// majority of the members, which must then serve. The target must set Claim.Available.
 	Liveness bool
 
-	picks []pick
-	cases cases.Timing
+	picks  []pick
+	cases  cases.Timing
+	limits limits
 
 	// These are set by ForClaim.
 	lossBound        time.Duration
 	outageBound      time.Duration
 	smallClockErrors bool
+	lateEffects      bool
+	oneLeader        bool
+	leaderBound      time.Duration
 }
 
 // None injects nothing.
@@ -185,6 +189,7 @@ func Combine(schedules ...Schedule) Schedule {
 		all.Interval = cmp.Or(all.Interval, s.Interval)
 		all.Overlap = all.Overlap || s.Overlap
 		all.cases = cmp.Or(all.cases, s.cases)
+		all.limits.maxSkew = cmp.Or(all.limits.maxSkew, s.limits.maxSkew)
 		all.Liveness = all.Liveness || s.Liveness
 		for _, p := range s.picks {
 			all.add(p)
@@ -219,6 +224,10 @@ func (s Schedule) Name() string {
 		return "none"
 	}
 	words := xslices.Map(s.picks, func(p pick) string { return p.word })
+	if s.limits.only {
+		words = nil
+	}
+	words = append(words, s.limits.words()...)
 	if s.Overlap {
 		words = append(words, "overlap")
 	}
@@ -264,6 +273,9 @@ func (s Schedule) planFor(stage harness.Stage, layout *roleLayout) ([]fault, []h
 	faults, skipped, err := s.planWithOpening(stage.Cluster.Nodes(), layout, stage.Duration, stage.Rand)
 	if s.smallClockErrors {
 		s.limitClockErrors(faults, stage.Duration/2)
+	}
+	if s.limits.maxSkew > 0 || s.lateEffects {
+		limitSkew(faults, cmp.Or(s.limits.maxSkew, skewOfLateEffects), stage.Duration)
 	}
 	return faults, skipped, err
 }

@@ -64,6 +64,9 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 			}
 		}
 	}
+	if err := s.applyLimits(known, slices.Contains(words, "all")); err != nil {
+		return nil, err
+	}
 	if s.Overlap && len(s.picks) == 0 {
 		return nil, errors.New(`"overlap" must be combined with faults, as in "all,overlap"`)
 	}
@@ -76,8 +79,11 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 	return s, nil
 }
 
-// addWord adds a fault, or the timing of the cases. A custom family may have the same name as that.
+// addWord adds a limit, a fault, or the timing of the cases. A custom family may have the same name as that.
 func (s *Schedule) addWord(word string, known []*Family) error {
+	if isLimit, err := s.limits.add(word, known); isLimit {
+		return err
+	}
 	p, err := parseWord(word, known)
 	switch {
 	case err == nil:
@@ -314,7 +320,7 @@ func parseRooms(text string) (Shape, error) {
 }
 
 func vocabulary(known []*Family) string {
-	words := []string{"none", "all", "overlap", livenessWord}
+	words := []string{"none", "all", "overlap", livenessWord, withoutPrefix + "FAMILY", maxSkewPrefix + "DURATION"}
 	for _, f := range known {
 		words = append(words, f.Name, f.Name+":SHAPE")
 	}

@@ -13,7 +13,8 @@ func (s Schedule) Requested() requested.Faults {
 		return slices.ContainsFunc(s.picks, func(p pick) bool { return p.word == f.Name })
 	}
 	r := requested.Faults{Name: s.Name(), Cases: s.cases, Timed: s.cases.Hold > 0}
-	r.All = !slices.ContainsFunc(builtin, func(f *Family) bool { return !f.ByName && !has(f) })
+	r.Limits, r.Without, r.OnlyLimits = s.limits.words(), s.limits.without, s.limits.only
+	r.All = !slices.ContainsFunc(builtin, func(f *Family) bool { return !f.ByName && !has(f) && !slices.Contains(r.Without, f.Name) })
 	for _, p := range s.picks {
 		name, o := p.family.Name, p.options
 		onlyByName := p.family.ByName && slices.Contains(builtin, p.family)

@@ -67,3 +67,7 @@ func (s System) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.L
 func (s System) roleOf(c cluster.Cluster, node cluster.Node) Role {
 	return xslices.Find(s.Roles, func(r Role) bool { return r.Name == c.Role(node) })
 }
+
+func (s System) hasLeader() bool {
+	return s.Leader != nil || slices.ContainsFunc(s.Roles, func(r Role) bool { return r.Leader != nil })
+}

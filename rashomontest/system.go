@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"io"
 	"math"
 	"slices"
@@ -23,7 +24,7 @@ import (
 )
 
 // A System is a replicated server and its client. It needs one of Package, Command, Image, Containers, Compose and Main,
-// unless each of its Roles has a program. Except in [Play], it also needs Dial or Drivers.
+// unless each of its Roles has a program. Except in [Play], it also needs Dial, Drivers, Leader, Probe or LogPatterns.
 type System struct {
 	// Name identifies the system in messages, reports and comparisons. The default is the last element of its
 	// Package, Image or Command.
@@ -196,8 +197,14 @@ func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Targe
 		Program: s.program, Open: s.open, NoCASOfMissingKeys: s.NoCASOfMissingKeys,
 		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
 	}
-	if s.Leader != nil || slices.ContainsFunc(s.Roles, func(r Role) bool { return r.Leader != nil }) {
+	if s.hasLeader() {
 		target.Leaderships = s.leaderships
+	}
+	if s.Dial == nil && s.Drivers.isZero() && !hasSteps {
+		target.Defaults.Workload = cmp.Or(s.Workload, driverrun.NoLoad)
+		if !s.hasLeader() && s.Probe.Read == nil { // The nodes may have no port.
+			target.Ready = func(context.Context, cluster.Cluster) error { return nil }
+		}
 	}
 	err := cmp.Or(s.validateRoles(roles), roles.Validate(), s.useChecks(&target), s.validate(hasSteps), s.useDrivers(&target, hasSteps))
 	if err == nil && s.Compose != nil {
@@ -234,8 +241,10 @@ func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Targe
 
 func (s System) validate(hasSteps bool) error {
 	switch {
-	case s.Dial == nil && (s.Drivers.isZero() && !hasSteps || s.Model != nil):
+	case s.Dial == nil && s.Model != nil:
 		return errors.New("a System needs Dial")
+	case s.Dial == nil && s.Drivers.isZero() && !hasSteps && !s.hasLeader() && s.Probe.Read == nil && len(s.LogPatterns) == 0 && s.Workload != driverrun.NoLoad:
+		return errors.New(`a System needs Dial; if its nodes take no requests, set Leader, Probe or LogPatterns, or the Workload "none"`)
 	case s.Model != nil && (s.Workload != "" || s.Guarantees != nil):
 		return errors.New(`System.Workload and Guarantees do not apply to a Model; to allow its violations, add "disorder" to Allow`)
 	case s.Model != nil && len(s.Claims) > 0:

@@ -7,15 +7,18 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 // onlyDrivers is the workload whose operations are the runs of a target's drivers. The harness starts those, beside any
 // workload, so this one only has no clients. It is not among All, because it needs no particular client.
-type onlyDrivers struct{ drivers.Only }
+// Under the name "none", the trial has no drivers either.
+type onlyDrivers struct {
+	drivers.Only
+	name string
+}
 
-func (onlyDrivers) Name() string { return driverrun.Workload }
+func (d onlyDrivers) Name() string { return d.name }
 
 func (d onlyDrivers) Generators(workers []harness.Worker) []harness.Generator {
 	return harness.PerWorker(d.Final)(workers)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"sync"
 	"time"
 
@@ -38,6 +39,8 @@ type LockClient interface {
 // nobody knows, because its acquire was never answered, is left behind. Half of the
 // acquires are of the generation before, for a lock that is held for long shows
 // nothing unless others want it.
+//
+// If the claim has a lock lease of at most a minute, every fourth worker keeps its long holds for longer than that.
 type Lock struct {
 	Locks    int           // of one generation; default 8
 	LockLife time.Duration // default 4 s
@@ -55,6 +58,9 @@ const (
 	// busyWait is how long a worker leaves a lock alone that another holds, on
 	// average.
 	busyWait = 50 * time.Millisecond
+	// One worker in outstayers keeps its long holds beyond a lease, unless that is longer than maxOutstayed.
+	outstayers   = 4
+	maxOutstayed = time.Minute
 )
 
 // Name implements harness.Workload.
@@ -66,7 +72,11 @@ func (l *Lock) Generators(workers []harness.Worker) []harness.Generator {
 }
 
 func (l *Lock) generator(worker harness.Worker) harness.Generator {
-	locks, life := cmp.Or(l.Locks, 8), cmp.Or(l.LockLife, 4*time.Second)
+	lease := policyOf(worker).Bound(guarantee.LongHolds)
+	if lease > maxOutstayed {
+		lease = 0
+	}
+	locks, life := cmp.Or(l.Locks, 8), cmp.Or(l.LockLife, max(4*time.Second, 2*lease))
 	hold, longHold := cmp.Or(l.Hold, 100*time.Millisecond), cmp.Or(l.LongHold, 4*time.Second)
 	random := worker.Rand
 	// around draws a time from half of typical to one and a half.
@@ -87,11 +97,16 @@ func (l *Lock) generator(worker harness.Worker) harness.Generator {
 			held = "" // the holder is gone, or has tried to give it back
 		case previous.Kind == history.Acquire && previous.Outcome == history.OK:
 			held, token, uses = previous.Key, previous.Output, usesPerHold
-			typical := hold
-			if random.IntN(longHolds) == 0 {
-				typical = longHold
+			var length time.Duration
+			switch long := random.IntN(longHolds) == 0; {
+			case long && lease > 0 && l.LongHold == 0 && worker.Index%outstayers == 0:
+				length = lease + around(min(lease, time.Second))
+			case long:
+				length = around(longHold)
+			default:
+				length = around(hold)
 			}
-			pause = around(typical) / (usesPerHold + 1)
+			pause = length / (usesPerHold + 1)
 		case previous.Kind == history.Use && previous.Outcome == history.Fail:
 			uses = 0 // it was told that it holds the lock no more
 		case previous.Kind == history.Acquire:

@@ -31,8 +31,8 @@ func ByName(name string, own ...harness.Workload) (harness.Workload, error) {
 		}
 		names = append(names, workload.Name())
 	}
-	if name == driverrun.Workload {
-		return onlyDrivers{}, nil
+	if name == driverrun.Workload || name == driverrun.NoLoad {
+		return onlyDrivers{name: name}, nil
 	}
 	return nil, fmt.Errorf("unknown workload %q (available: %s)", name, strings.Join(names, ", "))
 }

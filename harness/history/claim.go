@@ -67,11 +67,12 @@ func (c Claim) Admits(anomaly string) bool { return slices.Contains(c.Expect, an
 
 // Linearizable reports whether the target claims to be.
 func (c Claim) Linearizable() bool {
-	isLinearizable := func(text string) bool {
-		g, _ := ParseGuarantee(text)
-		return g.Name == Linearizable
+	weaker, strict := false, false
+	for _, text := range c.Guarantees {
+		g, _ := guarantee.Parse(text)
+		weaker, strict = weaker || g.Allows != guarantee.Unaffected, strict || g.Allows == guarantee.Nothing
 	}
-	return len(c.Expect) == 0 && (len(c.Guarantees) == 0 || slices.ContainsFunc(c.Guarantees, isLinearizable))
+	return len(c.Expect) == 0 && (strict || !weaker)
 }
 
 // The names of guarantees. docs/reference/guarantees.md says what each means.
@@ -128,10 +129,10 @@ var Isolation = []string{
 // MaxVersions bounds the versions by which a claim allows reads to be stale.
 const MaxVersions = guarantee.MaxVersions
 
-// A Guarantee is one of the names above, with its bound if it has one.
+// A Guarantee is the name of a guarantee, with its bound if it has one.
 type Guarantee struct {
 	Name     string
-	Time     time.Duration // of StaleByTime, LosesAtMost and UnavailableForAtMost, positive; of Converges and LastWriterWins, or 0
+	Time     time.Duration // 0 if it has no bound in time
 	Versions int           // of StaleByVersions, 1 to MaxVersions
 }
 
@@ -139,9 +140,9 @@ type Guarantee struct {
 // "linearizable writes", "monotonic reads", "read your writes", "monotonic writes",
 // "writes follow reads", "stale by at most 500ms", "stale by at most 2 versions",
 // "converges", "converges within 2s", "counter bounds", "last writer wins", "last writer wins within 1s",
-// "add wins", "linearizable when healthy", "loses at most 3s", "unavailable for at most 10s", or a level of
-// Isolation. A name without a bound may also be
-// spelled as in Elle, such as "snapshot-isolation" or ":PL-2".
+// "add wins", "linearizable when healthy", "loses at most 3s", "unavailable for at most 10s", "one leader",
+// "one leader within 5s", "at least once", "exactly once", either of those "within 1m", "lock lease of 2s", or a level of
+// Isolation. A name without a bound may also be spelled as in Elle, such as "snapshot-isolation" or ":PL-2".
 func ParseGuarantee(text string) (Guarantee, error) {
 	g, err := guarantee.Parse(text)
 	return Guarantee{Name: g.Name, Time: g.Time, Versions: g.Versions}, err

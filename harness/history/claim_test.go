@@ -50,7 +50,7 @@ func FuzzParseGuarantee(f *testing.F) {
 		if (err == nil) != (g.Name != "") {
 			t.Errorf("%q: %+v, %v", text, g, err)
 		}
-		if err == nil && (g.Name == StaleByTime || g.Name == LosesAtMost || g.Name == UnavailableForAtMost || strings.Contains(text, " within ")) != (g.Time > 0) || (g.Name == StaleByVersions) != (g.Versions > 0) {
+		if err == nil && (g.Name == StaleByTime || g.Name == LosesAtMost || g.Name == UnavailableForAtMost || strings.Contains(text, " within ") || g.Name == "lock lease") != (g.Time > 0) || (g.Name == StaleByVersions) != (g.Versions > 0) {
 			t.Errorf("%q: %+v", text, g)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/rashomon-io/rashomon/internal/record/requested"
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
@@ -31,7 +32,7 @@ import (
 // A target that does not support DefaultWorkload gets the first workload that it does support.
 const (
 	DefaultWorkload = "register"
-	DefaultNemesis  = "partition,kill,pause"
+	DefaultNemesis  = requested.Default
 )
 
 // ErrUnsupportedWorkload is wrapped by the error for a workload that the target's client does not

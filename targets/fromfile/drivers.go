@@ -58,6 +58,11 @@ func (f *file) hasClient() bool {
 	return len(f.Client.program)+len(f.Client.steps) > 0 || f.Database != nil
 }
 
+// isObserved reports whether the nodes can be checked without requests.
+func (f *file) isObserved() bool {
+	return slices.ContainsFunc(f.Roles, f.asksLeadership) || f.Leader != inquiry{} || f.Probe != nil || len(f.Logs.Patterns)+len(f.Logs.Sometimes) > 0
+}
+
 // container returns the name of the container in which the load and the check run, or "".
 func (d *driverSection) container() string {
 	if d.Image != "" {
@@ -168,6 +173,12 @@ func (s *system) driverPair() (pair drivers.Pair) {
 // withDrivers completes a target whose Services and Ready have been set.
 func (s *system) withDrivers(target harness.Target) (harness.Target, error) {
 	d := s.Drivers
+	if d == nil && !s.hasClient() {
+		target.Defaults.Workload = cmp.Or(target.Defaults.Workload, driverrun.NoLoad)
+		if s.Ready.step == nil && s.Probe == nil { // The nodes may have no port.
+			target.Ready = func(context.Context, cluster.Cluster) error { return nil }
+		}
+	}
 	if d == nil {
 		return target, nil
 	}

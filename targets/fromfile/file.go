@@ -215,8 +215,9 @@ func (f *file) validate() error {
 		return errors.New(`missing key "name"; add a name for the system, such as "name: mystore"`)
 	case !f.namesProgram() && (len(f.Roles) == 0 || slices.ContainsFunc(f.Roles, func(r role) bool { return !r.namesProgram() })):
 		return errors.New(`missing key "program", "image" or "compose"; add one to say how to start a node, or "go" for a Go package`)
-	case !f.hasClient() && f.Drivers == nil:
-		return errors.New(`missing key "client"; add a step for each operation, or the command of a client program, such as [python3, client.py]`)
+	case !f.hasClient() && f.Drivers == nil && !f.isObserved():
+		return errors.New(`missing key "client"; add a step for each operation, or the command of a client program, such as [python3, client.py] ` +
+			`(nodes that take no requests need leader, probe or logs instead)`)
 	case f.Ready != inquiry{} && f.Database != nil && f.Client.program == nil:
 		return errors.New("ready: cannot be combined with database, which has a built-in readiness check; remove ready")
 	case len(f.Workloads)+len(f.Lacks) > 0 && f.Client.program == nil:

@@ -19,6 +19,8 @@
 // unless the lock is a ReentrantLock: there all that lasts until as many releases
 // were called is one hold.
 //
+// If the claim has a lease, a hold also ends with that; see lease.go.
+//
 // # When are holds explained?
 //
 // Two holds of one lock must not overlap, and if both have tokens the one with
@@ -70,6 +72,7 @@ import (
 // again.
 func Decide(ctx context.Context, run *history.Run, budget court.Budget, reentrant bool) (*model.Answer, *counts.Lock) {
 	answer, counts := model.NewAnswer(), &counts.Lock{}
+	lease := leaseOf(run)
 	blameTokens := policy.Of(run.Manifest.Claim).Either(anomaly.HeldTwice, anomaly.TokenWentBack) == anomaly.TokenWentBack
 	answer.EachKey(ctx, run, budget, "lock", func(ctx context.Context, memory *court.Memory, key string, operations []*history.Operation) (model.Confirmed, error) {
 		answer.Decided(model.Polynomial, "lock holds are compared as intervals", key)
@@ -84,7 +87,9 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, reentran
 			}
 			last[o.Process] = o
 		}
-		return model.Confirm(ctx, memory, candidatesOf(key, reentrant, blameTokens, operations, counts))
+		l := newLock(key, reentrant, operations)
+		l.expire(lease)
+		return model.Confirm(ctx, memory, l.candidates(blameTokens, counts))
 	})
 	return answer, counts
 }
@@ -96,6 +101,7 @@ type lock struct {
 	// operations are all, by invocation.
 	operations []*history.Operation
 	holds      []*hold              // by f, then s
+	exclusive  []*hold              // those that exclude others
 	uses       []*history.Operation // accepted, by completion
 	// unfenced are those without a token, by a process in its hold.
 	unfenced []*history.Operation
@@ -145,6 +151,7 @@ func newLock(key string, reentrant bool, operations []*history.Operation) *lock 
 		}
 	}
 	slices.SortStableFunc(l.holds, func(a, b *hold) int { return cmp.Or(cmp.Compare(a.f(), b.f()), cmp.Compare(a.s(), b.s())) })
+	l.exclusive = l.holds
 	slices.SortStableFunc(l.uses, func(a, b *history.Operation) int { return cmp.Compare(a.Complete, b.Complete) })
 	return l
 }
@@ -188,13 +195,12 @@ type clash[T any] struct{ earlier, later T }
 // Candidates adds the lock, by its operations ordered by Invoke, to the counts and
 // returns, of each sort, the first few.
 func Candidates(key string, reentrant bool, operations []*history.Operation, counts *counts.Lock) []model.Candidate {
-	return candidatesOf(key, reentrant, false, operations, counts)
+	return newLock(key, reentrant, operations).candidates(false, counts)
 }
 
-// candidatesOf is like Candidates. Two holds that overlap only if their tokens give their order
+// candidates is like Candidates. Two holds that overlap only if their tokens give their order
 // show either anomaly; blameTokens makes it a token that went back.
-func candidatesOf(key string, reentrant, blameTokens bool, operations []*history.Operation, counts *counts.Lock) []model.Candidate {
-	l := newLock(key, reentrant, operations)
+func (l *lock) candidates(blameTokens bool, counts *counts.Lock) []model.Candidate {
 	twice, back, broken := l.heldTwice(), l.wentBack(), l.broken()
 	var either []clash[*hold]
 	twice = slices.DeleteFunc(twice, func(c clash[*hold]) bool {
@@ -212,7 +218,7 @@ func candidatesOf(key string, reentrant, blameTokens bool, operations []*history
 	counts.Corrupted += len(broken) + l.corrupted()
 
 	var candidates []model.Candidate
-	add := func(name anomaly.Name, told, more []*history.Operation) {
+	add := func(name anomaly.Name, told, more []*history.Operation, until time.Duration) {
 		each := xslices.Distinct(slices.Concat(told, more)) // an acquire may be the end of another hold, too
 		if told[0].Process == told[1].Process {             // times alone may not tell which came first
 			slices.SortFunc(each, func(a, b *history.Operation) int {
@@ -221,7 +227,7 @@ func candidatesOf(key string, reentrant, blameTokens bool, operations []*history
 		}
 		candidates = append(candidates, model.ByWitness(model.Candidate{
 			Anomaly: name, Key: l.key, Told: told, Witness: model.Copies(each...),
-			Text:   func(t sentence.Teller) string { return text(t, name, told) },
+			Text:   func(t sentence.Teller) string { return text(t, name, told, until) },
 			During: sentence.SpanOf(told...), Nodes: sentence.Nodes(told...),
 		}, func(operations []history.Operation) []*step { return newSteps(l.reentrant, operations) }))
 	}
@@ -231,7 +237,7 @@ func candidatesOf(key string, reentrant, blameTokens bool, operations []*history
 		if x.acquire.Process == y.acquire.Process && x.end != y.acquire || !before(x, y) && x.f() == y.f() { // nothing but y's end tells that it is not the first
 			more = append(more, y.end)
 		}
-		add(anomaly.HeldTwice, []*history.Operation{y.acquire, x.acquire, x.end}, more)
+		add(anomaly.HeldTwice, []*history.Operation{y.acquire, x.acquire, x.end}, more, x.s())
 		if i >= len(model.Few(twice)) {
 			candidates[i].Anomaly = anomaly.TokenWentBack
 		}
@@ -241,10 +247,10 @@ func candidatesOf(key string, reentrant, blameTokens bool, operations []*history
 		if c.later.acquire.Process == c.earlier.acquire.Process { // else it seems to hold both at once
 			more = append(more, c.earlier.end)
 		}
-		add(anomaly.TokenWentBack, []*history.Operation{c.later.acquire, c.earlier.acquire}, more)
+		add(anomaly.TokenWentBack, []*history.Operation{c.later.acquire, c.earlier.acquire}, more, 0)
 	}
 	for _, c := range model.Few(broken) {
-		add(anomaly.FenceBroken, []*history.Operation{c.later, c.earlier}, nil)
+		add(anomaly.FenceBroken, []*history.Operation{c.later, c.earlier}, nil, 0)
 	}
 	model.SmallFirst(candidates)
 	return candidates
@@ -258,7 +264,7 @@ func (l *lock) heldTwice() []clash[*hold] {
 	var found []clash[*hold]
 	// By their zones.
 	var longest *hold
-	for _, h := range l.holds {
+	for _, h := range l.exclusive {
 		if longest != nil && h.f() < longest.s() {
 			found = append(found, clash[*hold]{longest, h})
 		}
@@ -268,7 +274,7 @@ func (l *lock) heldTwice() []clash[*hold] {
 	}
 	// By their tokens, where zones alone allow another order.
 	longest = nil
-	for _, h := range l.byToken() {
+	for _, h := range byToken(l.exclusive) {
 		if longest != nil && before(longest, h) && longest.acquire.Invoke <= h.f() && h.f() < longest.s() && h.s() <= longest.f() {
 			found = append(found, clash[*hold]{longest, h})
 		}
@@ -286,8 +292,8 @@ func (l *lock) heldTwice() []clash[*hold] {
 	return found
 }
 
-func (l *lock) byToken() []*hold {
-	fenced := slices.DeleteFunc(slices.Clone(l.holds), func(h *hold) bool { return !h.fenced() })
+func byToken(holds []*hold) []*hold {
+	fenced := slices.DeleteFunc(slices.Clone(holds), func(h *hold) bool { return !h.fenced() })
 	slices.SortStableFunc(fenced, func(a, b *hold) int { return cmp.Compare(a.token(), b.token()) })
 	return fenced
 }
@@ -295,7 +301,7 @@ func (l *lock) byToken() []*hold {
 // wentBack returns holds whose tokens are no greater than an earlier hold's.
 func (l *lock) wentBack() []clash[*hold] {
 	var found []clash[*hold]
-	tokens := l.byToken()
+	tokens := byToken(l.holds)
 	same := map[*hold]*hold{}
 	for i, h := range tokens {
 		if i > 0 && tokens[i-1].token() == h.token() {
@@ -452,7 +458,7 @@ func (s *step) Apply(l state) (state, bool) {
 }
 
 // text tells which hold or use should not have been granted.
-func text(t sentence.Teller, name anomaly.Name, told []*history.Operation) string {
+func text(t sentence.Teller, name anomaly.Name, told []*history.Operation, until time.Duration) string {
 	later, earlier := told[0], told[1]
 	switch name {
 	case anomaly.HeldTwice:
@@ -462,12 +468,6 @@ func text(t sentence.Teller, name anomaly.Name, told []*history.Operation) strin
 		}
 		if t.Run.History.Untimed {
 			return fmt.Sprintf("%s, while p%d held it%s", t.Did(later), earlier.Process, withToken(earlier.Output))
-		}
-		until := earlier.Complete
-		if end != nil && (end.Kind == history.Use && end.Outcome != history.Info || end.Outcome == history.Fail && end.Error != "") {
-			until = end.Complete
-		} else if end != nil {
-			until = max(until, end.Invoke)
 		}
 		if later.Complete < earlier.Complete {
 			return fmt.Sprintf("%s, although p%d, whose token %d is older, held it until at least %s", t.Dated(later), earlier.Process, earlier.Output.At(0), sentence.Seconds(until))

@@ -27,7 +27,7 @@ type LastWriter struct {
 
 // LastWriterWins checks that each lost update lost to one that ended at most the tolerance and the clock errors before it.
 func (r *Report) LastWriterWins(ctx context.Context, tolerance time.Duration) LastWriter {
-	clocks := clockFaults(r.run)
+	clocks := incident.ClocksOf(r.run.Events) // Healed faults count, because hybrid clocks keep their errors.
 	found := r.orderedWrites(ctx, clocks, tolerance)
 	var worst struct { // the update that needs the greatest tolerance
 		read   *account.Read
@@ -43,10 +43,10 @@ func (r *Report) LastWriterWins(ctx context.Context, tolerance time.Duration) La
 			switch needs := u.Invoke - c.Best.Object.Done(by); {
 			case needs <= tolerance:
 				found.Tolerated++
-			case needs-clockError(clocks, u.Complete) <= tolerance:
+			case needs-clocks.Spread(0, u.Complete) <= tolerance:
 				found.Excused++
-			case needs-clockError(clocks, u.Complete) > worst.needs:
-				worst.read, worst.update, worst.needs = c.Best, u, needs-clockError(clocks, u.Complete)
+			case needs-clocks.Spread(0, u.Complete) > worst.needs:
+				worst.read, worst.update, worst.needs = c.Best, u, needs-clocks.Spread(0, u.Complete)
 			}
 			return true
 		})
@@ -57,7 +57,7 @@ func (r *Report) LastWriterWins(ctx context.Context, tolerance time.Duration) La
 		}
 	}
 	if u := worst.update; u != nil {
-		clockErrors := clockError(clocks, u.Complete)
+		clockErrors := clocks.Spread(0, u.Complete)
 		headline := fmt.Sprintf(`an update lost to one that had ended %s before it began, but the tolerance and the clock errors allow only %s (this run kept "%s within %v")`,
 			sentence.Seconds(worst.needs+clockErrors), sentence.Seconds(tolerance+clockErrors),
 			history.LastWriterWins, (worst.needs + time.Millisecond - 1).Truncate(time.Millisecond))
@@ -67,7 +67,7 @@ func (r *Report) LastWriterWins(ctx context.Context, tolerance time.Duration) La
 }
 
 // orderedWrites returns a result that has only Tested and UntestedFrom.
-func (r *Report) orderedWrites(ctx context.Context, clocks []incident.Incident, tolerance time.Duration) LastWriter {
+func (r *Report) orderedWrites(ctx context.Context, clocks incident.Clocks, tolerance time.Duration) LastWriter {
 	found := LastWriter{UntestedFrom: history.Never}
 	var longest time.Duration // between two writes of a register
 	for object := range Objects(ctx, r.run, r.rules) {
@@ -80,13 +80,13 @@ func (r *Report) orderedWrites(ctx context.Context, clocks []incident.Incident, 
 			if object.Shape == account.Register {
 				longest = max(longest, u.Invoke-first)
 			}
-			if object.Shape != account.Register || u.Invoke-first-clockError(clocks, u.Complete) > tolerance {
+			if object.Shape != account.Register || u.Invoke-first-clocks.Spread(0, u.Complete) > tolerance {
 				found.Tested++
 			}
 		}
 	}
 	for _, f := range clocks {
-		if longest > 0 && clockError(clocks, f.Begin) > longest {
+		if longest > 0 && clocks.Spread(0, f.Begin) > longest {
 			found.UntestedFrom = min(found.UntestedFrom, f.Begin)
 		}
 	}
@@ -109,34 +109,4 @@ func winner(read *account.Read, lost *account.Update) (latest *account.Update) {
 		}
 	}
 	return latest
-}
-
-// clockFaults returns the faults that may have changed a clock.
-func clockFaults(run *history.Run) (faults []incident.Incident) {
-	for _, f := range sentence.FaultsUntil(run.Events, history.Never) {
-		if f.Clock != nil || f.Of().On == history.OnClocks {
-			faults = append(faults, f)
-		}
-	}
-	return faults
-}
-
-// clockError returns how far apart the faults may have moved two timestamps by the given time: the largest error forward
-// plus the largest backward. Healed faults count, because hybrid clocks keep their errors. A fault of unknown size may
-// have moved them any distance.
-func clockError(faults []incident.Incident, at time.Duration) time.Duration {
-	const unbounded = history.Never / 4
-	var forward, backward float64
-	for _, f := range faults {
-		switch {
-		case f.Begin > at:
-		case f.Clock == nil:
-			return unbounded
-		default:
-			offset := float64(f.Clock.Offset)
-			drifted := offset + f.Clock.Drift*float64(min(at, f.End)-f.Begin)
-			forward, backward = max(forward, offset, drifted), max(backward, -offset, -drifted)
-		}
-	}
-	return time.Duration(min(forward+backward, float64(unbounded)))
 }

@@ -3,6 +3,8 @@ package sentence
 import (
 	"cmp"
 	"fmt"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"slices"
 	"strings"
 	"time"
@@ -87,7 +89,8 @@ func understood(events []history.Event, until time.Duration) bool {
 	return !slices.ContainsFunc(events, func(e history.Event) bool {
 		switch e.Type {
 		case history.PhaseBegins, history.Inject, history.Heal, history.Skip, history.Stop, history.Crash, history.Logged, history.Unserved, history.Unlinked, history.Unbegun, history.Members,
-			history.Failover, history.Waited, history.Stall, history.Listens, history.Coverage, history.Quorum, history.Liveness, history.Storm, history.Restart, history.AgedData:
+			history.Failover, history.Waited, history.Stall, history.Listens, history.Coverage, history.Quorum, history.Liveness, history.Storm, history.Restart, history.AgedData,
+			driverrun.StepEvent, driverrun.EndEvent, leadership.SpanEvent, leadership.EndEvent, leadership.RivalsEvent:
 			return false
 		}
 		return e.Time <= until

@@ -25,7 +25,7 @@ type candidate struct {
 // in the same way in one read; or else what is wrong between elements.
 func (s *growingSet) candidates() []candidate {
 	all := s.wrongReads()
-	if len(all) == 0 {
+	if len(all) == 0 && !s.deferred {
 		all = s.disorder()
 	}
 	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.told[0].Complete, b.told[0].Complete) })

@@ -2,6 +2,7 @@ package sets
 
 import (
 	"fmt"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -19,10 +20,11 @@ func only(read history.Value, elements []int64) history.Value {
 }
 
 // Repeats looks for reads that returned an element more than once. That is a violation if the claim
-// forbids duplicate elements, and otherwise a warning.
+// forbids duplicate elements, and a warning unless a guarantee is about them.
 func Repeats(run *history.Run, answer *model.Answer) (warnings []string) {
 	var first string
-	forbidden := policy.Of(run.Manifest.Claim).Forbids(anomaly.DuplicateElements)
+	claim := policy.Of(run.Manifest.Claim)
+	forbidden := claim.Forbids(anomaly.DuplicateElements)
 	var sorted []int64
 	reads := 0
 	for o := range run.History.Each() {
@@ -45,10 +47,10 @@ func Repeats(run *history.Run, answer *model.Answer) (warnings []string) {
 			break
 		}
 	}
-	if reads == 0 || forbidden {
+	if reads == 0 || forbidden || claim.Needs(guarantee.LateEffects) {
 		return nil
 	}
-	return []string{fmt.Sprintf("Duplicate elements in %s: %s twice. The check counts each element once, but the system may have applied an add twice.", sentence.Several(reads, "read"), first)}
+	return []string{fmt.Sprintf(`Duplicate elements in %s: %s twice. To fail on that, forbid "duplicate elements" or, for work that is done later, claim "exactly once".`, sentence.Several(reads, "read"), first)}
 }
 
 func addDuplicate(run *history.Run, answer *model.Answer, read *history.Operation, element int64) {

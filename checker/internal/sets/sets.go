@@ -57,6 +57,9 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		if err != nil {
 			return model.Confirmed{}, err
 		}
+		if changes.claim.DefersWork() {
+			s.allowDelays()
+		}
 		delays = append(delays, s.count(set)...)
 		answer.Lost.Add(s.losses()...)
 		stale := s.staleReads()
@@ -99,6 +102,7 @@ type growingSet struct {
 	end      *loss.Ending
 	elements []*element // by add's invocation, then those never added
 	reads    []*read    // acknowledged, by invocation
+	deferred bool       // elements may appear late, and in any order
 }
 
 type element struct {
@@ -220,6 +224,18 @@ func (s *growingSet) follow(ctx context.Context) error {
 		e.fate = e.settle(s.end)
 	}
 	return nil
+}
+
+// allowDelays forgets what the reads have missed. A guarantee checks that the elements appear in the end.
+func (s *growingSet) allowDelays() {
+	s.deferred = true
+	for _, r := range s.reads {
+		r.missed = nil
+	}
+	for _, e := range s.elements {
+		e.missed, e.missedFirst = nil, nil
+		e.fate = e.settle(s.end)
+	}
 }
 
 // settle returns the element's fate.

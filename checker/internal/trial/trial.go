@@ -51,9 +51,10 @@ func Check(whole *history.Run) (f Findings) {
 	}
 	outages, _ := EveryNodeAnswers(whole)
 	unrecovered := xslices.FlatMap(loads, func(r *recovery) []anomaly.Violation { return r.violations })
-	f.Violations = slices.Concat(crashes(run, ended), forbiddenLines(run), messageStorms(run), noProgress(paced), outages, unrecovered, readBack(run))
+	leaderless, unawaited := unled(run)
+	f.Violations = slices.Concat(crashes(run, ended), forbiddenLines(run), messageStorms(run), noProgress(paced), outages, unrecovered, leaderless, readBack(run))
 	f.Gaps, f.Uncovered = gapsOf(run, loads)
-	f.Gaps.Service = append(f.Gaps.Service, ended.gaps()...)
+	f.Gaps.Service = slices.Concat(f.Gaps.Service, ended.gaps(), unawaited)
 	f.Unrecovered = wait.Detail != "" || loads[0].total
 	return f
 }
@@ -103,7 +104,8 @@ func gapsOf(run *history.Run, loads []*recovery) (gaps Gaps, uncoveredUpdates in
 
 // Warnings say what makes a trial worth less than it seems, but change no verdict.
 func Warnings(run *history.Run, s statistics.Statistics) []string {
-	return slices.Concat(forcedStopWarning(run), shortFaults(run, s), unservedFaults(run), fewAnswers(run, s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run))
+	return slices.Concat(forcedStopWarning(run), shortFaults(run, s), unservedFaults(run), fewAnswers(run, s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run),
+		rivals(run), conflicts(run))
 }
 
 // eventsOf returns the run's events of one type.

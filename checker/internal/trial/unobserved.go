@@ -3,6 +3,7 @@ package trial
 import (
 	"cmp"
 	"fmt"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"maps"
 	"slices"
 	"time"
@@ -43,6 +44,8 @@ func EffortOf(m history.Manifest) func(*history.Run, []driverrun.Run) (string, c
 	switch {
 	case driverrun.IsScenario(m):
 		return effortOfScenario
+	case driverrun.IsUnloaded(m):
+		return effortWithoutLoad
 	case m.Drivers == history.DrivenAlone:
 		return effortOfDrivers
 	}
@@ -74,6 +77,18 @@ func effortOfScenario(run *history.Run, runs []driverrun.Run) (vacuous string, c
 		return why, caveats
 	}
 	return "", caveats
+}
+
+// effortWithoutLoad requires that the nodes have shown some sign of work, unless only their logs were to be searched.
+func effortWithoutLoad(run *history.Run, _ []driverrun.Run) (vacuous string, caveats counts.Caveats) {
+	probes := cmp.Or(run.Probes, new(history.Probes))
+	reached := slices.ContainsFunc(probes.Assertions, func(a history.Assertion) bool { return a.Held+a.Failed > 0 })
+	if len(leadership.SpansOf(run.Events))+len(probes.Samples) > 0 {
+		return NoFault(run), nil
+	} else if len(probes.Assertions) > 0 && !reached {
+		return "The system has no client, and reached none of its assertions.", nil
+	}
+	return NoFault(run), counts.Caveats{{Text: "whether the nodes work after the faults, which needs a client, a leader query or a probe"}}
 }
 
 func effortOfDrivers(run *history.Run, runs []driverrun.Run) (vacuous string, caveats counts.Caveats) {

@@ -1,7 +1,10 @@
 package trial
 
 import (
+	"cmp"
 	"fmt"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"maps"
 	"slices"
 
@@ -32,4 +35,23 @@ func fewAnswers(run *history.Run, s statistics.Statistics) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("Only %.1f %% of operations got a response during faults, so little was tested; use a longer interval (--interval, Schedule.Interval) or a different fault.", 100*share)}
+}
+
+// conflicts warns of refused updates whose outcome had to be taken as unknown.
+func conflicts(run *history.Run) []string {
+	count, kind := 0, history.Kind("")
+	for o := range run.History.Each() {
+		if o.Outcome == history.Info && serving.IsRefused(o) {
+			count, kind = count+1, cmp.Or(kind, o.Kind)
+		}
+	}
+	if count == 0 {
+		return nil
+	}
+	outcome := "fail"
+	if run.Manifest.Kinds.Of(kind).Compares {
+		outcome = "no"
+	}
+	return []string{fmt.Sprintf("%s got HTTP status 409, and may have taken effect. If 409 means that nothing changed, add to the %s step: answer: '{{if eq .Status 409}}%s{{end}}'",
+		sentence.Several(count, "update"), kind, outcome)}
 }

@@ -62,7 +62,7 @@ func Check(ctx context.Context, t Trial) []Finding {
 		if _, err := guarantee.Parse(g.Text); err != nil {
 			return Finding{Undecided: err.Error()}
 		}
-		if t.Model == driverrun.Workload && g.Needs&guarantee.LongFault == 0 {
+		if t.Model == driverrun.Workload && !g.WithoutClients {
 			return Finding{Unexercised: NeedsClient}
 		}
 		if refusal := g.Refusal(t.Model); refusal != "" {

@@ -16,6 +16,18 @@ func (f Reads) OutlastBounds(ctx context.Context, firstUpdates time.Duration, re
 	if restarts { // which would otherwise excuse the loss of the last updates
 		wait = max(wait, f.Limits.Outlasted(guarantee.FaultsApart))
 	}
+	f.idle(ctx, wait)
+}
+
+// AwaitRepeats gives the system time to repeat its work, if the claim forbids that.
+func (f Reads) AwaitRepeats(ctx context.Context) {
+	if f.Limits.Claim.Needs(guarantee.NoRepeats) {
+		f.idle(ctx, f.Limits.Repeats())
+	}
+}
+
+// idle waits without sending requests, if the trial has time for that.
+func (f Reads) idle(ctx context.Context, wait time.Duration) {
 	if wait <= 0 {
 		return
 	}

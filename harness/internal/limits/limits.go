@@ -39,6 +39,10 @@ const (
 	// A trial outlasts a claimed bound only up to these limits.
 	maxOutlasted        = time.Minute
 	maxOutlastedVirtual = time.Hour
+	// It waits up to these for work that is missing, and up to maxClockWait more for wrong clocks.
+	maxRetry        = 10 * time.Minute
+	maxRetryVirtual = 24 * time.Hour
+	maxClockWait    = time.Minute
 )
 
 // ErrOutOfTime is the reason for cutting a wait short at the deadline.
@@ -56,6 +60,9 @@ type Limits struct {
 	Start  time.Duration // for a node to start
 	Client time.Duration // for one operation
 	Final  time.Duration // for one round of final operations
+
+	// ClockError is by how much the injected clock errors may have put work off.
+	ClockError time.Duration
 
 	// Describe names a field of Requested, its value, and how the user can change it.
 	Describe func(field string, value time.Duration) string
@@ -93,12 +100,27 @@ func (l Limits) Cache() time.Duration {
 // nodes cost some real time even in simulation, so it is long only if a late update would break the claim.
 func (l Limits) CatchUp(disagree bool) time.Duration {
 	switch {
+	case l.Claim.Needs(guarantee.LateEffects):
+		return l.retry(max(l.Cache(), ReplicaRetry), maxRetry)
 	case l.Virtual && disagree && l.NeedsAgreement():
 		return cmp.Or(l.Requested.Settle, virtualSyncTimeout)
 	case l.needsLateUpdates():
 		return l.Cache()
 	}
 	return l.Settle()
+}
+
+// Repeats is how long an idle system may take to repeat work that it has done.
+func (l Limits) Repeats() time.Duration { return l.retry(l.Cache(), maxOutlasted) }
+
+// retry returns the claim's bound on work with an allowance for wrong clocks. It uses the usual wait if there is no bound, or
+// if that exceeds the limit for real time.
+func (l Limits) retry(usual, realLimit time.Duration) time.Duration {
+	bound := l.Claim.Bound(guarantee.LateEffects)
+	if bound == 0 || bound > maxRetryVirtual || !l.Virtual && bound > realLimit {
+		bound = usual
+	}
+	return cmp.Or(l.Requested.Settle, bound+min(l.ClockError, maxClockWait).Truncate(time.Second)+time.Second)
 }
 
 // Outlasted returns the claim's longest bound with the given need, or 0 if the trial does not wait for it.

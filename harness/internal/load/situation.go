@@ -1,6 +1,7 @@
 package load
 
 import (
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"slices"
 	"strings"
 	"sync"
@@ -21,6 +22,7 @@ type Situation struct {
 	restarted map[string]time.Duration // when a fault last restarted each node
 	damaged   []string                 // the nodes whose files a fault has damaged
 	backoff   *backoff.Tracker
+	clocks    []history.Event // those of the faults of clocks
 }
 
 // Note applies an event that happened at the given time.
@@ -32,6 +34,10 @@ func (s *Situation) Note(event history.Event, now time.Duration) {
 		s.healed = now
 	}
 	s.noteRestarts(event, now)
+	if event.Of().On == history.OnClocks {
+		event.Time = now
+		s.clocks = append(s.clocks, event)
+	}
 	if event.Type == history.Inject && effects.Of(event.Of()).Damages {
 		s.damaged = append(s.damaged, event.Nodes...)
 	}
@@ -50,6 +56,13 @@ func (s *Situation) LastHealed() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.healed
+}
+
+// ClockError returns how far the faults may have moved two readings of a clock apart.
+func (s *Situation) ClockError() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return incident.ClocksOf(s.clocks).Spread(0, s.healed)
 }
 
 // TCPResumed returns when the connections that faults have interrupted are sure to have resumed, and how long

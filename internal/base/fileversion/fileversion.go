@@ -17,7 +17,7 @@ import (
 // The format versions that this build writes. It also reads all earlier ones.
 const (
 	Run = 2 // trial.json, history.jsonl, nemesis.jsonl and replica logs
-	// SupervisedTrial is that of trial.json if the run is a scenario, or has exits that a restart policy may allow.
+	// SupervisedTrial is that of trial.json if release 0.6.0 would misread the run; docs/reference/formats.md lists the cases.
 	SupervisedTrial = 3
 	Result          = 1
 	Comparison      = 1

@@ -30,9 +30,9 @@ func (m *Mix) bound(need guarantee.Needs) (longest time.Duration) {
 	return longest
 }
 
-// longStaleness returns the claim's staleness bound if some seeds must last longer for it, and otherwise 0.
+// longStaleness returns the claim's staleness bound or lease if some seeds must last longer for it, and otherwise 0.
 func (m *Mix) longStaleness() time.Duration {
-	bound := m.bound(guarantee.OldUpdates)
+	bound := m.bound(guarantee.OldUpdates | guarantee.LongHolds)
 	if bound <= shortStaleness || bound > maxStaleness || m.fixed.Recovery+m.fixed.Duration != 0 {
 		return 0
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
-// drawLossBound returns a trial that can break the claim's bound on loss, for a quarter of the seeds. The
+// drawLossBound returns a trial that can break the claim's bound on loss or on leaders, for a quarter of the seeds. The
 // faults of the other seeds are too close together. It leaves the timing to [nemesis.Schedule.ForClaim].
 func (m *Mix) drawLossBound(d *draw) (p plan, ok bool) {
 	const rate = 60 // the trial is long, and any one update can break the bound
@@ -32,13 +32,13 @@ func (m *Mix) drawLossBound(d *draw) (p plan, ok bool) {
 	return p, true
 }
 
-// boundedWorkloads returns the hunt's workloads whose claim has a bound on loss.
+// boundedWorkloads returns the hunt's workloads whose claim has such a bound.
 func (m *Mix) boundedWorkloads() []string {
 	names := xslices.Map(m.workloads, func(w option[string]) string { return w.value })
 	if len(names) == 0 {
 		names = []string{m.fixed.Workload}
 	}
-	return xslices.Filter(names, func(name string) bool { return m.policy(name).Needs(guarantee.FaultsApart) })
+	return xslices.Filter(names, func(name string) bool { return m.policy(name).Needs(guarantee.FaultsApart | guarantee.Leaders) })
 }
 
 // lossBoundFaults returns the faults of such a trial, and the time that they add to it. That is zero if the
@@ -47,7 +47,11 @@ func (m *Mix) lossBoundFaults() (words faults, opening time.Duration) {
 	if m.faults == nil {
 		words = xslices.Map(m.request.words, named)
 	}
-	for _, wanted := range xslices.Map([]string{"partition:leader", "kill:leader", "powerloss:leader"}, named) {
+	atLeader := []string{"partition:leader", "kill:leader", "powerloss:leader"}
+	if m.needs(guarantee.Leaders) {
+		atLeader = slices.Insert(atLeader, 1, "pause:leader")
+	}
+	for _, wanted := range xslices.Map(atLeader, named) {
 		if !slices.ContainsFunc(words, fault.restarts) && m.faults.has(m.fixed.Nodes, func(known fault) bool { return known == wanted }) {
 			words.add(wanted)
 		}

@@ -126,15 +126,17 @@ func New(ctx context.Context, c Config) *Mix {
 		m.workloads = xslices.Map(m.workloads, withOwnMerge)
 	}
 	m.deleting = m.deletingWorkloads(ctx, c)
-	if m.fixed.Nemesis == "" {
-		m.faults = newVocabulary(ctx, c, size)
-	} else {
+	if m.fixed.Nemesis != "" {
 		m.request = requestedFaults(c, m.fixed)
-		if len(m.request.words) > 0 {
-			m.faults = m.request.restrict(ctx, c, size)
-		} else {
-			return m
-		}
+	}
+	switch {
+	case m.fixed.Nemesis == "" || m.request.asked.OnlyLimits:
+		m.fixed.Nemesis, m.request.words = "", nil
+		m.faults = newVocabulary(ctx, c, size).without(m.request.asked.Without)
+	case len(m.request.words) > 0:
+		m.faults = m.request.restrict(ctx, c, size)
+	default:
+		return m
 	}
 	m.learner = newLearner(newAvoidance(m.target.Claim, c.KeepsGoing))
 	if m.virtual && len(m.nodes) > 0 && len(m.faults.forSize(outages, 1)) > 0 {
@@ -226,6 +228,9 @@ func (m *Mix) finish(d *draw, p plan) spec.Trial {
 		f.ifSupported = slices.Contains(m.request.optional, f.family)
 		return f
 	})
+	if p.faults.has("clock") {
+		p.faults = append(p.faults, m.request.skewLimit()...)
+	}
 	p.Nemesis = p.faults.String()
 	if p.posix {
 		onExt4 := p.Nemesis

@@ -54,7 +54,7 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 	p.Timeout = cmp.Or(fixed.Timeout, s.prefer.timeout, p.Timeout)
 	chosen = chosen.prefer(s.prefer, m.virtual)
 	p.Trial = p.Or(spec.Trial{Duration: chosen.duration, Rate: chosen.rate})
-	if hasClients := p.Workload != driverrun.Workload; hasClients && (m.freeServer || s.prefer.clientsPerNode > 0) {
+	if hasClients := p.Workload != driverrun.Workload && p.Workload != driverrun.NoLoad; hasClients && (m.freeServer || s.prefer.clientsPerNode > 0) {
 		p.Concurrency = cmp.Or(p.Concurrency, chosen.clients(p.Workload, cmp.Or(p.Nodes, s.nodes)))
 	}
 	tempo := 1.0

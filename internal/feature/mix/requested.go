@@ -139,3 +139,6 @@ func (m *Mix) Requested() (all, skipped, required []string) {
 	}
 	return m.request.words, m.request.skipped, m.request.required
 }
+
+// skewLimit returns the word that limits clock errors, if there is one. The other limits have shaped the vocabulary.
+func (r request) skewLimit() faults { return xslices.Map(r.asked.Limits[len(r.asked.Without):], named) }

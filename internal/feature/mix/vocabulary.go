@@ -135,6 +135,14 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	return v
 }
 
+// without removes the words of some families.
+func (v vocabulary) without(families []string) vocabulary {
+	for g, words := range v {
+		v[g] = xslices.Filter(words, func(w option[word]) bool { return !slices.Contains(families, w.value.family) })
+	}
+	return v
+}
+
 // promisesService reports whether the claim names an availability for any workload.
 func promisesService(claim history.Claim) bool {
 	return slices.ContainsFunc(policy.All(claim), func(p policy.Policy) bool { return p.Available() != "" })

@@ -163,3 +163,11 @@ func AsRequests(run *history.Run) (_ *history.Run, load Traits) {
 	}
 	return &view, load
 }
+
+// NoLoad is the name of the workload of a trial that has neither clients nor drivers.
+const NoLoad = "none"
+
+// IsUnloaded reports whether a trial only observed its nodes.
+func IsUnloaded(m history.Manifest) bool {
+	return m.Workload == NoLoad && m.Drivers == history.DrivenAlone
+}

@@ -13,7 +13,7 @@ import (
 
 // Rules are the columns of the table, apart from the check.
 type Rules struct {
-	// Name is one of the constants in package history.
+	// Name is the guarantee without its bound. Package history has constants for most.
 	Name string
 	// Bare means that a claim may have the name alone. With a bound, the claim has Prefix and then that bound.
 	Bare   bool
@@ -37,6 +37,8 @@ type Rules struct {
 	// AnyValue means that the guarantee can hold even if reads return data that nobody wrote.
 	AnyValue bool
 
+	// WithoutClients means that a trial can show it even if it has no workload of single operations.
+	WithoutClients bool
 	// Workloads are those whose histories can show it.
 	Workloads Workloads
 	// Needs is what a trial must do to exercise it.
@@ -93,6 +95,14 @@ const (
 	FaultsApart
 	// LongFault is a fault that outlasts the bound, and a wait for recovery that does so too.
 	LongFault
+	// Leaders are asked for throughout the trial, and are cut off and paused for longer than the bound.
+	Leaders
+	// LateEffects are awaited for as long as the bound, under clock errors that are small enough to wait out.
+	LateEffects
+	// NoRepeats is such a wait even if nothing is missing, because a retry may repeat an effect.
+	NoRepeats
+	// LongHolds are locks that are released only after the bound.
+	LongHolds
 )
 
 // Workloads are the models, by name, to which a guarantee applies. The zero value has all.
@@ -105,6 +115,7 @@ type Workloads struct {
 var (
 	registers = Workloads{[]string{"register", "versioned-register"}, "the check needs a register workload, not a {model} workload"}
 	sets      = Workloads{[]string{"set", "g-set"}, "the check needs a set workload"}
+	locks     = Workloads{[]string{"lock"}, "the check needs the lock workload"}
 	counters  = Workloads{[]string{"counter", "pn-counter"}, "the check needs a counter workload"}
 	readable  = Workloads{
 		slices.Concat(registers.models, sets.models, counters.models, []string{"kv", "watch"}),
@@ -134,6 +145,9 @@ type Checks[F any] interface {
 	Isolation(context.Context, Guarantee) F
 	Causal(context.Context, Guarantee) F
 	Available(context.Context, Guarantee) F
+	OneLeader(context.Context, Guarantee) F
+	Work(context.Context, Guarantee) F
+	Lease(context.Context, Guarantee) F
 }
 
 type row[F any] struct {
@@ -148,6 +162,12 @@ func table[F any]() []row[F] {
 	}
 	level := func(name string, timeless bool) row[F] {
 		return row[F]{Rules{Name: name, Bare: true, Allows: Unrefuted, Timeless: timeless, Workloads: transactions}, Checks[F].Isolation}
+	}
+	work := func(name string, needs Needs) row[F] {
+		return row[F]{Rules{
+			Name: name, Bare: true, Prefix: name + " within ", Bound: Duration, Example: "1m",
+			Limits: true, LimitsLoss: true, Workloads: sets, Needs: needs,
+		}, Checks[F].Work}
 	}
 	const timeless, inRealTime = true, false
 	return []row[F]{
@@ -194,8 +214,18 @@ func table[F any]() []row[F] {
 		}, Checks[F].LosesAtMost},
 		{Rules{
 			Name: "unavailable for at most", Prefix: "unavailable for at most ", Bound: Duration, Example: "10s",
-			Allows: Unaffected, Timeless: true, AnyValue: true, Needs: LongFault,
+			Allows: Unaffected, Timeless: true, AnyValue: true, WithoutClients: true, Needs: LongFault,
 		}, Checks[F].Available},
+		{Rules{
+			Name: "one leader", Bare: true, Prefix: "one leader within ", Bound: Duration, Example: "5s",
+			Allows: Unaffected, Timeless: true, AnyValue: true, WithoutClients: true, Needs: Leaders,
+		}, Checks[F].OneLeader},
+		work("at least once", LateEffects),
+		work("exactly once", LateEffects|NoRepeats),
+		{Rules{
+			Name: "lock lease", Prefix: "lock lease of ", Bound: Duration, Example: "2s",
+			Allows: Unaffected, Timeless: true, AnyValue: true, Workloads: locks, Needs: LongHolds,
+		}, Checks[F].Lease},
 		level("read uncommitted", timeless),
 		level("read committed", timeless),
 		level("monotonic atomic view", timeless),

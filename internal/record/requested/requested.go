@@ -7,6 +7,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 )
 
+// Default are the faults of a trial that names none.
+const Default = "partition,kill,pause"
+
 // Faults are the parts of a schedule.
 type Faults struct {
 	// Name is that of the schedule. A custom nemesis that only embeds a schedule has another one.
@@ -14,6 +17,9 @@ type Faults struct {
 	Words []Word
 	// All means that the words include those that "all" stands for.
 	All bool
+	// Limits are the words that rule something out, and Without the families among that. OnlyLimits means that no fault was named.
+	Limits, Without []string
+	OnlyLimits      bool
 	// Timed means that some faults have a timing or a trigger of their own.
 	Timed bool
 	// Cases is the timing of a comparison's faults. Its Hold is zero in other schedules.

@@ -171,11 +171,15 @@ func (p *Pacer) held(now time.Duration, d *disruption, onlyForOutage bool) bool 
 
 // holdEnd returns when a hold ends, or history.Never if no failover has begun.
 func (p *Pacer) holdEnd(d *disruption) time.Duration {
+	var outlasted time.Duration
+	if d.elected > 0 && d.fault.Of().Cuts {
+		outlasted = d.elected + p.config.Overlap
+	}
 	switch {
 	case d.failedOver > 0:
-		return d.failedOver + min(max((d.failedOver-d.injected)/4, minLinger), maxLinger)
+		return max(outlasted, d.failedOver+min(max((d.failedOver-d.injected)/4, minLinger), maxLinger))
 	case d.elected > 0:
-		return max(d.elected, d.tried) + maxUntried + p.config.Timeout
+		return max(outlasted, max(d.elected, d.tried)+maxUntried+p.config.Timeout)
 	}
 	return history.Never
 }

@@ -56,6 +56,10 @@ type Config struct {
 	Undecided func(next history.Event) bool
 	// Bound, if positive, is a claimed limit on outages that applies only while no fault is in effect.
 	Bound time.Duration
+	// Overlap is how long a partition that is held lasts after the election, so that the old leader can outlast a claimed bound.
+	Overlap time.Duration
+	// Led, if not nil, returns when a node last led. That stands for service in a trial without requests.
+	Led func() time.Duration
 	// Timeout is that of a client call.
 	Timeout time.Duration
 	// Waits, if not nil, are the only waits, whatever the system does.

@@ -32,7 +32,7 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 	}
 	_, known := p.slowest[faultClass{family: next.Family, hitsLeader: p.config.HasLeader}]
 	mayFailOver := len(p.slowest) > 0 || p.config.HasLeader && !p.tested[next.Family] && p.injected[next.Family] < earlyFaults
-	everyNode := Disrupts(next) && mayFailOver && !known && !p.config.NoFailover && !p.degraded
+	everyNode := Disrupts(next) && mayFailOver && !known && !p.config.NoFailover && !p.degraded && p.config.Led == nil
 	if !everyNode && next.Fault%hurriedFault == 0 && !p.undecided(next) {
 		return nil
 	}
@@ -83,6 +83,9 @@ func (p *Pacer) awaitService(now time.Duration, next history.Event, recovered bo
 }
 
 func (p *Pacer) served() time.Duration {
+	if p.config.Led != nil {
+		return p.config.Led()
+	}
 	served, _ := p.config.Ledger.Progress()
 	return served
 }

@@ -23,6 +23,8 @@ func work(run *history.Run, figures statistics.Statistics) string {
 		return steps
 	case driverrun.IsScenario(m):
 		return fmt.Sprintf("%s, %s (%s answered)", steps, plural.Count(figures.Operations, "operation"), plural.Digits(figures.OK))
+	case driverrun.IsUnloaded(m):
+		return "no requests"
 	case m.Drivers == history.DrivenAlone:
 		return fmt.Sprintf("%s of drivers (%s finished)", plural.Count(figures.Operations, "run"), plural.Digits(figures.OK))
 	}

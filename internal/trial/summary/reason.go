@@ -55,6 +55,8 @@ func Reason(runs []Entry) string {
 		return OnlyExpected(violators, anomalies)
 	case len(runs) == 1 && driverrun.IsScenario(runs[0].Run.Manifest):
 		return "no violations found in " + plural.Count(driverrun.Counted(runs[0].Run, driverrun.Steps), "step")
+	case len(runs) == 1 && driverrun.IsUnloaded(runs[0].Run.Manifest):
+		return "no violations found in what the nodes reported"
 	case len(runs) == 1 && runs[0].Run.Manifest.Drivers == history.DrivenAlone:
 		return "the drivers' own checks found nothing in " + plural.Count(runs[0].Result.Statistics.Operations, "run")
 	case len(runs) == 1:

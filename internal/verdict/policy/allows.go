@@ -168,14 +168,14 @@ func (p Policy) allowsAs(name anomaly.Name, v anomaly.Violation) bool {
 }
 
 // Excuses reports whether a guarantee is broken only by violations that an exception allows. That applies to
-// linearizability, convergence and isolation levels, which anomalies refute. The others have no exceptions.
+// linearizability, convergence, leases and isolation levels, which anomalies refute. The others have no exceptions.
 func (p Policy) Excuses(g guarantee.Guarantee, violations []anomaly.Violation) bool {
 	if g.Name == history.Converges {
 		return slices.Contains(p.allow, anomaly.Diverged)
 	}
 	exceptions, found := p.OnlyExceptions(), false
 	for _, v := range violations {
-		refutes := g.Name == history.Linearizable || g.IsLevel() && Refutes(v.Anomaly, g.Name)
+		refutes := g.Name == history.Linearizable || g.IsLevel() && Refutes(v.Anomaly, g.Name) || g.Needs&guarantee.LongHolds != 0 && v.Anomaly == anomaly.HeldTwice
 		if (refutes || v.Anomaly == anomaly.CorruptRead) && !exceptions.AllowsViolation(v) {
 			return false
 		}

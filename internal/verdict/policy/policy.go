@@ -110,6 +110,12 @@ func (p Policy) IgnoresRealTime() bool {
 // MayBeLate reports whether the claim can let an update become visible some time after it was acknowledged.
 func (p Policy) MayBeLate() bool { return !p.Linearizable() || len(p.allow) > 0 }
 
+// DefersWork reports whether the claim says only that the elements of a set appear in the end. No read is then stale.
+func (p Policy) DefersWork() bool {
+	aboutReads := p.some(func(g guarantee.Guarantee) bool { return g.Needs&guarantee.LateEffects == 0 && !g.AnyValue })
+	return p.Needs(guarantee.LateEffects) && !aboutReads && !p.Forbids(anomaly.StaleRead)
+}
+
 // LimitsLoss reports whether a guarantee says which updates may be lost.
 func (p Policy) LimitsLoss() bool {
 	return p.some(func(g guarantee.Guarantee) bool { return g.LimitsLoss })
@@ -160,6 +166,9 @@ func (p Policy) WhenHealthy(transactional bool) history.Claim {
 	claim := history.Claim{Allow: xslices.Map(p.allow, func(name anomaly.Name) string { return string(name) })}
 	if transactional {
 		claim.Guarantees = p.Levels()
+	}
+	if lease := xslices.Find(p.guarantees, func(g guarantee.Guarantee) bool { return g.Needs&guarantee.LongHolds != 0 }); lease.Text != "" {
+		claim.Guarantees = append(claim.Guarantees, lease.Text)
 	}
 	return claim
 }

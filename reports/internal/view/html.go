@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"html/template"
 	"io"
 	"maps"
@@ -435,6 +436,12 @@ func newEvent(event history.Event) eventRow {
 		row.What = event.Detail
 	case driverrun.EndEvent:
 		row.What = "the scenario's function has ended"
+	case leadership.SpanEvent:
+		row.What = strings.TrimSpace(strings.Join(event.Nodes, " ") + " had led " + event.Detail)
+	case leadership.RivalsEvent:
+		row.What = strings.Join(event.Nodes, " and ") + " both lead"
+	case leadership.EndEvent:
+		row.What = "waited for one leader"
 	case history.Stall:
 		row.What = "the harness stalled"
 	case history.Restart, history.AgedData:

@@ -1,0 +1,44 @@
+package trial
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+)
+
+// NoLeader returns the violation of a [leadership.EndEvent] that names something without a leader.
+func NoLeader(end history.Event) anomaly.Violation {
+	return anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: end.Time, Sentence: fmt.Sprintf(
+		"After all faults were healed, no node said that it led %s for %s. If the system needs longer, raise --recovery-timeout.",
+		sentence.OneLine(end.Detail), sentence.Seconds(end.Took))}
+}
+
+// unled checks that a system without clients has a leader again, unless a guarantee does that. Nothing else shows that it works.
+func unled(run *history.Run) (violations []anomaly.Violation, gaps []string) {
+	switch end := leadership.EndOf(run.Events); {
+	case end.Detail == "" || policy.Of(run.Manifest.Claim).Needs(guarantee.Leaders):
+		return nil, nil
+	case end.Reason != "":
+		return nil, []string{"The wait for a leader ended early, because " + sentence.OneLine(end.Reason) + "."}
+	default:
+		return []anomaly.Violation{NoLeader(end)}, nil
+	}
+}
+
+// rivals warns of several leaders that the claim does not forbid.
+func rivals(run *history.Run) []string {
+	if policy.Of(run.Manifest.Claim).Needs(guarantee.Leaders) {
+		return nil
+	}
+	return xslices.Map(eventsOf(run, leadership.RivalsEvent), func(e history.Event) string {
+		return fmt.Sprintf(`%s both said that they led at %s. To fail on that, claim "one leader", or allow a handover with "one leader within 5s".`,
+			strings.Join(e.Nodes, " and "), sentence.Seconds(e.Time))
+	})
+}

@@ -1,0 +1,119 @@
+package weaker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/checker/internal/trial"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
+)
+
+// An overlap is a period in which two nodes certainly led the same shard.
+type overlap struct {
+	first, second leadership.Span
+	sentence.Span
+	// running is for how long both ran. It is zero if the period is only known to contain such a moment.
+	running time.Duration
+}
+
+// OneLeader checks that no two nodes lead for longer than the bound, and that one leads after the faults.
+func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) {
+	spans, end := leadership.SpansOf(j.Run.Events), leadership.EndOf(j.Run.Events)
+	f.count(int(xslices.Sum(spans, func(s leadership.Span) int64 { return s.Answers })), "the run has no record of who led, which a trial makes only under this claim")
+	f.Needed = true
+	overlaps, changed := overlapsOf(j.Run, spans)
+	var longest time.Duration
+	for _, o := range overlaps {
+		longest = max(longest, o.running)
+	}
+	f.Detail = "the smallest bound that the run kept is " + sentence.Seconds(longest)
+	if i := slices.IndexFunc(overlaps, func(o overlap) bool { return o.running > g.Time || g.Time == 0 }); i >= 0 {
+		f.refute(j.twoLeaders(g, overlaps[i]))
+		f.Violation.Sentence += " The smallest bound that the run kept is " + sentence.Seconds(longest) + "."
+	}
+	switch {
+	case end.Reason != "":
+		f.doubt("the wait for one leader ended early, because " + sentence.OneLine(end.Reason))
+	case end.Detail != "":
+		v := trial.NoLeader(end)
+		v.Anomaly = brokenName(g)
+		f.refute(&v)
+	case len(end.Nodes) > 0:
+		f.doubt(fmt.Sprintf("%s still led together when the run ended", strings.Join(end.Nodes, " and ")))
+	case len(spans) > 0 && !changed:
+		f.Caveat = counts.Caveat{Text: "the leader never changed", Feature: g.Text}
+	}
+	return f
+}
+
+// overlapsOf returns the overlaps of the spans, and whether any shard had more than one leader.
+func overlapsOf(run *history.Run, spans []leadership.Span) (overlaps []overlap, changed bool) {
+	nodes := topology.Of(run.Manifest)
+	absences := xslices.Filter(incident.Until(run.Events, history.Never), func(f incident.Incident) bool { return f.Of().Away })
+	slices.SortStableFunc(spans, func(a, b leadership.Span) int { return cmp.Compare(min(a.From, a.To), min(b.From, b.To)) })
+	for i, a := range spans {
+		for _, b := range spans[i+1:] {
+			if changed && min(b.From, b.To) > max(a.From, a.To) {
+				break
+			}
+			if a.Node == b.Node || a.Shard != b.Shard || !nodes.Together(a.Node, b.Node) {
+				continue
+			}
+			changed = true
+			if a.From >= b.To || b.From >= a.To {
+				continue
+			}
+			from, to := max(a.From, b.From), min(a.To, b.To)
+			o := overlap{first: a, second: b, Span: sentence.Span{From: min(from, to), To: max(from, to)}}
+			away := timeAway(absences, o)
+			o.running = max(to-from-away, 0)
+			if o.running > 0 || away == 0 {
+				overlaps = append(overlaps, o)
+			}
+		}
+	}
+	slices.SortStableFunc(overlaps, func(a, b overlap) int { return cmp.Compare(a.From, b.From) })
+	return overlaps, changed
+}
+
+// timeAway returns for how much of an overlap one of its nodes may have been paused or down.
+func timeAway(absences []incident.Incident, o overlap) (total time.Duration) {
+	own := xslices.Filter(absences, func(f incident.Incident) bool {
+		return slices.Contains(f.Nodes, o.first.Node) || slices.Contains(f.Nodes, o.second.Node)
+	})
+	slices.SortFunc(own, func(a, b incident.Incident) int { return cmp.Compare(a.Begin, b.Begin) })
+	counted := o.From
+	for _, f := range own {
+		if from, to := max(f.Begin, counted), min(f.End, o.To); from < to {
+			total, counted = total+to-from, to
+		}
+	}
+	return total
+}
+
+func (j *judge) twoLeaders(g guarantee.Guarantee, o overlap) *anomaly.Violation {
+	what, when := "led", "at "+sentence.Seconds(o.From)
+	if o.first.Shard != "" {
+		what = fmt.Sprintf("led %q", sentence.OneLine(o.first.Shard))
+	}
+	if o.running > 0 {
+		when = fmt.Sprintf("for %s from %s", sentence.Seconds(o.running), sentence.Seconds(o.From))
+	}
+	faults := sentence.Faults(j.Run, sentence.Span{From: o.From, To: o.From}, o.first.Node)
+	v := &anomaly.Violation{Anomaly: brokenName(g), Node: o.first.Node, Time: o.From, Circumstances: faults}
+	v.Sentence = fmt.Sprintf("%s and %s both said that they %s, %s; %s had led since %s%s.",
+		o.first.Node, o.second.Node, what, when, o.first.Node, sentence.Seconds(o.first.From), faults)
+	return v
+}

@@ -1,0 +1,27 @@
+package weaker
+
+import (
+	"context"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/checker/internal/locks"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+)
+
+// Lease returns the model's result for exclusion, which it has required only within the lease.
+func (j *judge) Lease(_ context.Context, g guarantee.Guarantee) (f Finding) {
+	if j.Run.History.Untimed {
+		return Finding{Undecided: untimed}
+	}
+	f.Broken = slices.ContainsFunc(j.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.HeldTwice && !j.Policy.AllowsViolation(v) })
+	f.doubt(j.Ordered.Undecided)
+	valid, outstayed := locks.CountHolds(j.Run)
+	f.count(valid, "no lock was granted with some of its lease left")
+	f.Needed = true
+	if outstayed == 0 {
+		f.Caveat = counts.Caveat{Text: "no lock was released after its lease", Feature: g.Text}
+	}
+	return f
+}

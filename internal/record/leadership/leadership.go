@@ -1,0 +1,63 @@
+// Package leadership describes the events in which a trial records when each node said that it leads.
+package leadership
+
+import (
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+// The types of events.
+const (
+	// SpanEvent is a [Span].
+	SpanEvent history.EventType = "led"
+	// EndEvent follows the wait for leaders after the faults, and Took is the length of that. Its Detail names what had no
+	// leader, and its Nodes still led the same shard. Its Reason says why the wait was cut short, if it was.
+	EndEvent history.EventType = "leaders-end"
+	// RivalsEvent names nodes that led the same shard in two queries, in a trial that does not record spans.
+	RivalsEvent history.EventType = "rival-leaders"
+)
+
+// MaxSpans limits the spans that a run records.
+const MaxSpans = 100_000
+
+// The counters of a SpanEvent.
+const (
+	from    history.Counter = "from_ns"
+	to      history.Counter = "to_ns"
+	answers history.Counter = "answers"
+)
+
+// A Span is a series of consecutive answers in which a node said that it leads a shard, without a restart or a new term.
+type Span struct {
+	Node, Shard string
+	// From is when the first answer arrived, and To when the last query was sent. The node certainly led in between. After a
+	// single answer To is the earlier one, and the node led at some moment in between.
+	From, To time.Duration
+	Answers  int64
+}
+
+// Event returns the span's event.
+func (s Span) Event() history.Event {
+	return history.Event{
+		Type: SpanEvent, Time: max(s.From, s.To), Took: max(s.To-s.From, 0), Nodes: []string{s.Node}, Detail: s.Shard,
+		Activity: &history.Activity{Counts: map[history.Counter]int64{from: int64(s.From), to: int64(s.To), answers: s.Answers}},
+	}
+}
+
+// SpansOf returns the spans among the events.
+func SpansOf(events []history.Event) []Span {
+	return xslices.FilterMap(events, func(e history.Event) (Span, bool) {
+		if e.Type != SpanEvent || e.Activity == nil || len(e.Nodes) != 1 {
+			return Span{}, false
+		}
+		counts := e.Activity.Counts
+		return Span{e.Nodes[0], e.Detail, time.Duration(counts[from]), time.Duration(counts[to]), counts[answers]}, true
+	})
+}
+
+// EndOf returns the EndEvent among the events, or the zero value.
+func EndOf(events []history.Event) history.Event {
+	return xslices.Find(events, func(e history.Event) bool { return e.Type == EndEvent })
+}
