@@ -70,7 +70,7 @@ func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driv
 // because anything since then may be its cause.
 func failedCheck(runs []driverrun.Run, d driverrun.Run) anomaly.Violation {
 	v := anomaly.Violation{
-		Anomaly: anomaly.CheckFailed, Witness: []history.Operation{d.Operation},
+		Anomaly: anomaly.CheckFailed, Time: max(d.Invoke, d.Complete), Witness: []history.Operation{d.Operation},
 		Sentence: fmt.Sprintf("The driver %q failed at %s: %s.", d.Key, sentence.Seconds(d.Complete), sentence.OneLine(d.Problem())),
 	}
 	if d.Purpose == driverrun.Scenario {

@@ -51,14 +51,14 @@ func (r *run) phases(ctx, clean context.Context) error {
 		a := ager{r.members, r.load, r.aside, filepath.Join(r.files, oldDisks), r.aging.Until, aging.Progress{ValueSize: r.ValueSize}, sample}
 		return a.run(ctx)
 	}
-	warm := make(chan struct{})
-	defer r.recovery.Nodes.Survey(ctx, xslices.Filter(r.members.Nodes(), r.surveys), warm)()
+	endSurvey, stopSurvey := r.recovery.Nodes.Survey(ctx, xslices.Filter(r.members.Nodes(), r.surveys))
+	defer stopSurvey()
 	r.load.Wait(clean, r.Quiet, r.Operations)
 	unanswered := r.source.calibrate(clean)
 	if unanswered == nil {
 		unanswered = r.awaitFirstLeader(clean)
 	}
-	close(warm)
+	endSurvey()
 	if r.Age > 0 && r.watch.sawCrash() { // which is a violation, and explains the silence
 		unanswered = nil
 	}

@@ -280,8 +280,8 @@ func (r *run) record(ctx context.Context) (err error) {
 	r.clients.crashes.watching.Store(true)
 	r.assembleLoad(sessions)
 	r.watch.recordBy(r.recordCrash)
-	if r.isUnloaded() {
-		r.load.Describe = func() string { return "no requests" }
+	if _, steps := r.Nemesis.(scenario); r.isUnloaded() || steps && !r.hasClients() && r.Rate < 0 {
+		r.load.Describe = func() string { return "no load" }
 	} else if !r.hasClients() {
 		r.load.Describe = r.drivers.Describe
 	}

@@ -112,6 +112,7 @@ func (s *Scenario) Heal() { s.run.Heal() }
 func (s *Scenario) Leader(except ...string) string { return s.run.Leader(except...) }
 
 // Await calls condition until that returns nil. It fails with the last error after System.Timeouts.Recovery, by default a minute.
+// It does not interrupt a call, so condition needs a timeout of its own.
 func (s *Scenario) Await(what string, condition func() error) { s.run.Await(what, condition) }
 
 // Read calls Read of the system's client for a node, with a timeout of five seconds. The operation is checked against the

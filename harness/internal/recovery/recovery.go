@@ -102,7 +102,7 @@ func (w *Waiter) basics(since time.Duration) shortfall {
 
 // await is the one wait for recovery. It calls observe, which returns false to give up, until nothing is missing and all
 // nodes are up, or until the timeout. The default timeout begins when the restarted nodes are up, for which they have the
-// start timeout. It does not wait for a node that has exited, because nothing brings that back.
+// start timeout. They have that under any timeout if no request is waiting for them. It does not wait for a node that has exited, because nothing brings that back.
 func (w *Waiter) await(ctx context.Context, since, timeout time.Duration, observe func() (shortfall, bool)) (_ shortfall, ok bool) {
 	for deadline, probed := since+timeout, since; ; {
 		now, pause := w.Load.Recorder.Now(), poll
@@ -112,7 +112,7 @@ func (w *Waiter) await(ctx context.Context, since, timeout time.Duration, observ
 			probed = now
 			s.down, s.starting = w.Nodes.down(ctx, s.nodes, w.reported)
 		}
-		if len(s.starting) > 0 && w.Limits.Requested.Recovery == 0 {
+		if len(s.starting) > 0 && (w.Limits.Requested.Recovery == 0 || !s.waits) {
 			deadline = max(deadline, now+w.Timeout())
 			if now >= since+max(w.Limits.Start, timeout) {
 				deadline = now
@@ -215,8 +215,7 @@ func (w *Waiter) record(ctx context.Context, s shortfall, since time.Duration, m
 		w.Load.Recorder.Event(event)
 		w.Logf("%.1f s into the recovery phase, %s", event.Took.Seconds(), cmp.Or(Describe(event), "some requests are still not served"))
 	}
-	// A timeout that suits the requests need not suit the start of a node that they can do without.
-	mayStillStart := s.outOfTime || w.Limits.Requested.Recovery > 0
+	mayStillStart := s.outOfTime || w.Limits.Requested.Recovery > 0 && s.waits
 	for _, node := range slices.Sorted(maps.Keys(s.down)) {
 		w.reported = append(w.reported, node)
 		owes := w.Nodes.owesHealth(node) || errors.Is(s.down[node], errLoops)
@@ -247,7 +246,7 @@ func (w *Waiter) excuse(s shortfall) string {
 	switch limit := w.Limits.Requested.Recovery; {
 	case s.outOfTime:
 		excuses = append([]string{"because " + limits.ErrOutOfTime.Error()}, excuses...)
-	case len(s.starting) > 0 && limit > 0:
+	case len(s.starting) > 0 && limit > 0 && s.waits:
 		excuses = append(excuses, fmt.Sprintf("because %s may still be starting: it was not up within %s", strings.Join(s.starting, " "), w.Limits.Describe("Recovery", limit)))
 	case len(untested) > 0:
 		excuses = append(excuses, fmt.Sprintf("while %s, a dependency or a node with damaged files, was not up", untested[0]))

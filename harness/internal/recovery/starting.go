@@ -35,19 +35,23 @@ type Nodes struct {
 	up     map[cluster.Node]time.Duration // when it was first seen after its last restart
 }
 
-// Survey finds out which of the nodes listen or are healthy before the faults. It tries each at least once, and again
-// until warm is closed. Nodes that are not surveyed are assumed to have ports.
-func (n *Nodes) Survey(ctx context.Context, nodes []cluster.Node, warm <-chan struct{}) (stop func()) {
+// Survey finds out which of the nodes listen or are healthy before the faults. It tries each again until end is called, which
+// returns once each has been tried. Nodes that are not surveyed are assumed to have ports.
+func (n *Nodes) Survey(ctx context.Context, nodes []cluster.Node) (end, stop func()) {
 	n.before, n.up = map[cluster.Node]bool{}, map[cluster.Node]time.Duration{}
 	ctx, cancel := context.WithCancel(ctx)
-	var surveying sync.WaitGroup
+	var surveying, first sync.WaitGroup
+	warm := make(chan struct{})
 	for _, node := range xslices.Filter(nodes, n.runs) {
+		first.Add(1)
+		tried := sync.OnceFunc(first.Done)
 		surveying.Go(func() {
 			for passed := false; !passed; {
 				passed = n.check(ctx, node) == nil
 				n.mu.Lock()
 				n.before[node] = passed
 				n.mu.Unlock()
+				tried()
 				select {
 				case <-warm:
 					return
@@ -58,7 +62,11 @@ func (n *Nodes) Survey(ctx context.Context, nodes []cluster.Node, warm <-chan st
 			}
 		})
 	}
-	return func() {
+	end = func() {
+		close(warm)
+		first.Wait()
+	}
+	return end, func() {
 		cancel()
 		surveying.Wait()
 	}

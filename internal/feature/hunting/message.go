@@ -20,7 +20,7 @@ func relative(path string) string { return worker.InPackage(worker.StartDir, pat
 var shorterHunt = map[Mode]string{
 	HuntTrial:  ", or lower Options.Seeds or Options.For",
 	HuntSystem: ", or lower -rashomon.seeds or -rashomon.for",
-	PlaySystem: ", or look at the report for a step that hangs",
+	PlaySystem: ", or set System.Duration below it to see which step hangs",
 }
 
 // knownFindings names the setting in which the test lists its known findings.

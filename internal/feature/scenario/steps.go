@@ -283,7 +283,7 @@ func (r *Run) Do(node, key string, input any, in, out reflect.Type) (any, error)
 	}
 	output, err := model.Output(recorded)
 	s.refuse(err)
-	s.result = " = " + recorded.String()
+	s.result = fmt.Sprintf(" = %+v", output)
 	return output, nil
 }
 

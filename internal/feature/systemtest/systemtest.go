@@ -31,7 +31,7 @@ func Advice(claim history.Claim, result checker.Result) (rows []summary.Row) {
 	if result.Statistics.Settling < 0 && (undecided || failed && slices.ContainsFunc(result.Foremost(claim), advisesWaiting)) {
 		add("--settle-timeout is System.Timeouts.Settle")
 	}
-	if undecided && result.Verdict == checker.Unknown {
+	if undecided && result.KeysUnknown > 0 {
 		add("for a smaller search, return rashomontest.Definite errors where possible; with a Model, also set ReadOnly, and use Draw.Key or RunKey")
 	}
 	missedDisks := func(f history.Family) bool {
