@@ -52,10 +52,12 @@ func (p *Process) visits(index int) sites.Visits {
 func (p *Process) collectVisits() {
 	all := p.config.Sites
 	for i := range int(p.child.header.UsedSites) {
-		if all.Visits == nil {
+		visits := p.visits(i)
+		// Creating the map draws a number, and a trace adds sites that have no visits.
+		if all.Visits == nil && visits.Starting+visits.Running > 0 {
 			all.Visits = sites.Counts{}
 		}
-		all.Visits.Add(p.visits(i))
+		all.Visits.Add(visits)
 	}
 }
 
