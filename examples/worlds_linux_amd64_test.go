@@ -34,11 +34,12 @@ type setup struct {
 	flags string
 	needs string // a file that the user must provide
 
-	drivers bool // make the load, in place of clients
+	drivers bool // make the load, or there is none
 }
 
 var setups = map[string]setup{
-	"lww":                      {flags: "--recovery 3s"},                // it claims to converge within two seconds
+	"lww":                      {flags: "--recovery 3s"}, // it claims to converge within two seconds
+	"election/election.yaml":   {world: "process", drivers: true, flags: "--nodes 4"},
 	"files/ceph.yaml":          {flags: "--rate 20 --nemesis pause:n3"}, // after a kill, librados may send a write twice
 	"files/etcd-shell.yaml":    {flags: "--rate 10"},                    // each request starts programs
 	"files/gostore.yaml":       {world: "process"},
