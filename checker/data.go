@@ -88,6 +88,7 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 // waitAdvice returns a sentence for a violation in the final reads of a system that did not settle.
 func (d dataCheck) waitAdvice(v anomaly.Violation, waited time.Duration) string {
 	switch {
+	case d.holdsNone: // The check of deferred work names its own wait.
 	case d.report == nil || d.report.MayArrive(v.Key):
 		return fmt.Sprintf(" The wait for late updates reached its limit %s after the load stopped; if the system needs longer, raise --settle-timeout.", sentence.Seconds(waited))
 	case d.report.Conflicts(v.Key):

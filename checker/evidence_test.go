@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -60,10 +61,28 @@ func exerciseOf(form string) (exercise, bool) {
 			func(o history.Operation) bool { return o.Kind != history.ReadAll && o.Input.At(0) == 2 }},
 		history.LinearizableWhenHealthy: {Register, thrice + "p2 n2 read x -> {4|3} [9,10] ok", observes},
 		"unavailable for at most 10s":   {Register, thrice + "p2 n2 read x -> 4 [9,10] ok;" + failingReads + "p2 n2 read x -> 4 [81,81.1] ok", func(history.Operation) bool { return true }},
+		"one leader":                    {Register, thrice + "led n1 from 1 to 10; led n2 from {11|9} to 20", ofKind()},
+		"one leader within 5s":          {Register, thrice + "led n1 from 1 to 10; led n2 from {6|4} to 20", ofKind()},
+		"at least once":                 {Set, adds + "p2 n2 read-all s -> {1 1|} 2 [191,192] ok", reads},
+		"at least once within 1m":       {Set, adds + "p2 n2 read-all s -> {1 1|} 2 [191,192] ok", reads},
+		"exactly once":                  {Set, adds + "p2 n2 read-all s -> {1|1 1} 2 [191,192] ok", reads},
+		"exactly once within 1m":        {Set, adds + "p2 n2 read-all s -> {1|1 1} 2 [191,192] ok", reads},
+		"lock lease of 2s":              {Lock, "p1 n1 acquire l [1,1.1] ok; p2 n2 acquire l {[3.1,3.2]|[2,2.1]} ok; p1 n1 release l [5,6] fail", ofKind(history.Acquire)},
 		"loses at most 3s": {Set, adds + "partition n1 from 40 to 50; p1 n1 add s 3 [41,42] ok; p1 n1 read-all s -> {1|} 2 [91,92] ok",
 			func(o history.Operation) bool { return o.Kind == history.Add && o.Input.At(0) < 3 }},
 	}[form]
 	return e, found
+}
+
+// noiseUntil returns the second until which other processes are active.
+func (e exercise) noiseUntil() float64 {
+	switch {
+	case e.model.name == Lock.name:
+		return 0
+	case strings.Contains(e.script, "[191,"): // A bound on work must pass before the final phase.
+		return 20
+	}
+	return 80
 }
 
 // history returns the exercise among random correct operations of other processes on another key.
@@ -83,7 +102,7 @@ func (e exercise) history(t *testing.T, seed uint64, wrong bool) *history.Run {
 	}
 	random := rand.New(rand.NewPCG(seed, 0))
 	update := map[string]string{Register.name: "write", Set.name: "add", Counter.name: "increment"}[e.model.name]
-	for i, at := 0, 0.0; at < 80; i, at = i+1, at+0.2+8*random.Float64() {
+	for i, at := 0, 0.0; at < e.noiseUntil(); i, at = i+1, at+0.2+8*random.Float64() {
 		text += fmt.Sprintf("; p%d n%d %s other %d [%.2f,%.2f] ok", 10+random.IntN(3), 1+random.IntN(3), update, 100+i, at, at+0.1)
 	}
 	return script.Parse(t, strings.ReplaceAll(text+"; final at 90", ";", "\n"))
@@ -132,6 +151,7 @@ func forEachGuarantee(t *testing.T, test func(t *testing.T, check func(wrong, ex
 					}
 					if !exercised {
 						run.History.Operations = slices.DeleteFunc(run.History.Operations, e.exercises)
+						run.Events = slices.DeleteFunc(run.Events, func(e history.Event) bool { return e.Type == leadership.SpanEvent })
 						for i, o := range run.History.Operations { // the reads of a set must not have what nobody added
 							if o.Kind == history.ReadAll && form != history.AddWins {
 								run.History.Operations[i].Output = history.Value{}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
@@ -92,6 +93,8 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 	}
 	if trial.Workload == nil && trial.Target.Drivers != nil {
 		return found, fmt.Errorf(`%s has drivers but no client to examine; try them with "run --nemesis none"`, trial.Target)
+	} else if trial.Workload == nil && trial.Target.Defaults.Workload == driverrun.NoLoad {
+		return found, fmt.Errorf(`%s has no client to examine; try its nodes with "run --nemesis none"`, trial.Target)
 	} else if trial.Workload == nil {
 		return found, cmp.Or(lacks, errors.New("no workload to run"))
 	}

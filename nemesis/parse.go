@@ -320,11 +320,11 @@ func parseRooms(text string) (Shape, error) {
 }
 
 func vocabulary(known []*Family) string {
-	words := []string{"none", "all", "overlap", livenessWord, withoutPrefix + "FAMILY", maxSkewPrefix + "DURATION"}
+	words := []string{"none", "all", "overlap", livenessWord}
 	for _, f := range known {
 		words = append(words, f.Name, f.Name+":SHAPE")
 	}
-	return strings.Join(append(words, roomsPrefix+"n1,n2/n3,…"), ", ")
+	return strings.Join(append(words, withoutPrefix+"FAMILY", maxSkewPrefix+"DURATION", roomsPrefix+"n1,n2/n3,…"), ", ")
 }
 
 // byProcess are the families that can hit single processes: "kill and pause".

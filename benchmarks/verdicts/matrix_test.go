@@ -2,6 +2,7 @@ package verdicts
 
 import (
 	"hash/crc32"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -90,8 +91,11 @@ func TestEveryGuaranteeHasCells(t *testing.T) {
 	_, err := history.ParseGuarantee("?")
 	_, available, _ := strings.Cut(strings.TrimSuffix(err.Error(), ")"), "available: ")
 	for text := range strings.SplitSeq(available, ", ") {
-		if !slices.ContainsFunc(matrixGuarantees, func(g guarantee) bool { return formOf(g.text) == formOf(text) }) {
-			t.Errorf("add %q to matrixGuarantees", text)
+		ofService := slices.ContainsFunc(slices.Collect(maps.Values(serviceCells)), func(c serviceCell) bool {
+			return c.guarantee != "" && formOf(c.guarantee) == formOf(text)
+		})
+		if !ofService && !slices.ContainsFunc(matrixGuarantees, func(g guarantee) bool { return formOf(g.text) == formOf(text) }) {
+			t.Errorf("add %q to matrixGuarantees or serviceCells", text)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func wantFailure(t *testing.T, want string, system rashomontest.System, steps fu
 }
 
 // The same function passes on etcd, and fails on its serializable reads, in every world.
-func TestEveryWorld(t *testing.T) {
+func TestBothWorlds(t *testing.T) {
 	testtier.Nightly(t, "builds this test for the simulation")
 	testtier.RealTime(t, "runs real servers")
 	for world, move := range map[string]func(*rashomontest.System){

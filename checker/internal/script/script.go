@@ -4,6 +4,7 @@ package script
 
 import (
 	"fmt"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"os"
 	"slices"
 	"strconv"
@@ -30,6 +31,7 @@ import (
 //	unserved n2 n3 at 25 after 15: n2 is paused
 //	torn
 //	partition n1 from 3 to 8
+//	led n1 from 3 to 8
 func Parse(t testing.TB, text string) *history.Run {
 	t.Helper()
 	run := &history.Run{}
@@ -54,6 +56,8 @@ func Parse(t testing.TB, text string) *history.Run {
 			run.Events = append(run.Events, history.Event{
 				Time: seconds(t, fields[at+1]), Took: seconds(t, fields[at+3]), Type: history.Unserved, Nodes: fields[1:at], Reason: reason,
 			})
+		case fields[0] == "led":
+			run.Events = append(run.Events, leadership.Span{Node: fields[1], From: seconds(t, fields[3]), To: seconds(t, fields[5]), Answers: 2}.Event())
 		case fields[0] == "partition":
 			e := history.Event{Time: seconds(t, fields[3]), Type: history.Inject, Fault: len(run.Events) + 1, Family: "partition", Nodes: []string{fields[1]}}
 			for _, n := range run.Manifest.Nodes {

@@ -65,7 +65,7 @@ func effortOfScenario(run *history.Run, runs []driverrun.Run) (vacuous string, c
 	}
 	if run.Manifest.Drivers != history.DrivenAlone {
 		caveats = append(caveats, unobserved(run)...)
-	} else if len(runs) == 1 && len(eventsOf(run, history.Inject)) > 0 {
+	} else if len(runs) == 1 && len(eventsOf(run, history.Inject)) > 0 && len(leadership.SpansOf(run.Events)) == 0 {
 		caveats = append(caveats, counts.Caveat{Text: "whether the nodes serve after the last step, which needs a client or a load"})
 	}
 	for _, e := range run.Events {

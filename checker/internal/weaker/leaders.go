@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"slices"
 	"strings"
 	"time"
@@ -33,7 +34,7 @@ func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) 
 	spans, end := leadership.SpansOf(j.Run.Events), leadership.EndOf(j.Run.Events)
 	f.count(int(xslices.Sum(spans, func(s leadership.Span) int64 { return s.Answers })), "the run has no record of who led, which a trial makes only under this claim")
 	f.Needed = true
-	overlaps, changed := overlapsOf(j.Run, spans)
+	overlaps := overlapsOf(j.Run, spans)
 	var longest time.Duration
 	for _, o := range overlaps {
 		longest = max(longest, o.running)
@@ -41,7 +42,9 @@ func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) 
 	f.Detail = "the smallest bound that the run kept is " + sentence.Seconds(longest)
 	if i := slices.IndexFunc(overlaps, func(o overlap) bool { return o.running > g.Time || g.Time == 0 }); i >= 0 {
 		f.refute(j.twoLeaders(g, overlaps[i]))
-		f.Violation.Sentence += " The smallest bound that the run kept is " + sentence.Seconds(longest) + "."
+		if longest > 0 {
+			f.Violation.Sentence += " The smallest bound that the run kept is " + sentence.Seconds(longest) + "."
+		}
 	}
 	switch {
 	case end.Reason != "":
@@ -52,27 +55,41 @@ func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) 
 		f.refute(&v)
 	case len(end.Nodes) > 0:
 		f.doubt(fmt.Sprintf("%s still led together when the run ended", strings.Join(end.Nodes, " and ")))
-	case len(spans) > 0 && !changed:
-		f.Caveat = counts.Caveat{Text: "the leader never changed", Feature: g.Text}
+	}
+	if shards := unchanged(j.Run, spans); len(shards) > 0 {
+		const maxNamed = 3
+		f.Caveat = counts.Caveat{Text: "the leader never changed", Feature: sentence.OneLine(strings.Join(plural.Abridge(shards, maxNamed), ", "))}
 	}
 	return f
 }
 
-// overlapsOf returns the overlaps of the spans, and whether any shard had more than one leader.
-func overlapsOf(run *history.Run, spans []leadership.Span) (overlaps []overlap, changed bool) {
+// unchanged names the shards that had only one leader in the whole run.
+func unchanged(run *history.Run, spans []leadership.Span) (shards []string) {
+	nodes := topology.Of(run.Manifest)
+	leaders := xslices.Distinct(xslices.Map(spans, func(s leadership.Span) leadership.Span { return leadership.Span{Node: s.Node, Shard: s.Shard} }))
+	for _, a := range leaders {
+		if !slices.ContainsFunc(leaders, func(b leadership.Span) bool { return areRivals(nodes, a, b) }) {
+			shards = append(shards, cmp.Or(a.Shard, a.Node))
+		}
+	}
+	return shards
+}
+
+func areRivals(nodes topology.Topology, a, b leadership.Span) bool {
+	return a.Node != b.Node && a.Shard == b.Shard && nodes.Together(a.Node, b.Node)
+}
+
+// overlapsOf returns the overlaps of the spans, the earliest first.
+func overlapsOf(run *history.Run, spans []leadership.Span) (overlaps []overlap) {
 	nodes := topology.Of(run.Manifest)
 	absences := xslices.Filter(incident.Until(run.Events, history.Never), func(f incident.Incident) bool { return f.Of().Away })
 	slices.SortStableFunc(spans, func(a, b leadership.Span) int { return cmp.Compare(min(a.From, a.To), min(b.From, b.To)) })
 	for i, a := range spans {
 		for _, b := range spans[i+1:] {
-			if changed && min(b.From, b.To) > max(a.From, a.To) {
+			if min(b.From, b.To) > max(a.From, a.To) {
 				break
 			}
-			if a.Node == b.Node || a.Shard != b.Shard || !nodes.Together(a.Node, b.Node) {
-				continue
-			}
-			changed = true
-			if a.From >= b.To || b.From >= a.To {
+			if !areRivals(nodes, a, b) || a.From >= b.To || b.From >= a.To {
 				continue
 			}
 			from, to := max(a.From, b.From), min(a.To, b.To)
@@ -85,7 +102,7 @@ func overlapsOf(run *history.Run, spans []leadership.Span) (overlaps []overlap, 
 		}
 	}
 	slices.SortStableFunc(overlaps, func(a, b overlap) int { return cmp.Compare(a.From, b.From) })
-	return overlaps, changed
+	return overlaps
 }
 
 // timeAway returns for how much of an overlap one of its nodes may have been paused or down.

@@ -126,6 +126,8 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 	} else if crash != nil {
 		violations, unexpected = append(violations, *crash), append(unexpected, crash.Title())
 	} else {
+		s := run.Result.Statistics
+		t.TestTime += cmp.Or(s.SeriesStep*time.Duration(len(s.Series)), run.Manifest.Faults) // A trial may have no operations.
 		t.addCoverage(run.Result)
 		t.caveats.add(run.Result)
 		t.promises.Add(run.Trial.Seed, run.Result.Promises)
@@ -258,7 +260,6 @@ func (t *tally) addElections(run trials.Run) {
 
 func (t *tally) addCoverage(result checker.Result) {
 	s := result.Statistics
-	t.TestTime += s.SeriesStep * time.Duration(len(s.Series))
 	t.leaderFaults += len(s.LeaderChanges)
 	t.LeaderChanges += s.IdleLeaders + xslices.Count(s.LeaderChanges, func(c statistics.LeaderChange) bool { return c.Took >= 0 })
 	for family, injected := range s.Faults {

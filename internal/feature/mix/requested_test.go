@@ -17,10 +17,13 @@ func TestANemesisRestrictsTheMixAndKeepsTheRest(t *testing.T) {
 		edit            func(*Config)
 		present, absent []string
 	}{
-		"families":  {func(c *Config) { c.Fixed.Nemesis = "partition,kill,pause" }, []string{stretched, trigger, "partition:writer", "kill:all", "pause", "every="}, others},
-		"go trial":  {func(c *Config) { c.KeepTrial, c.Trial.Nemesis = true, nemesis.Kills() }, []string{stretched, trigger, "every="}, append(others, "partition")},
-		"default":   {func(c *Config) { c.Trial.Target.Defaults.Nemesis = "pause" }, []string{stretched, trigger}, append(others, "kill")},
-		"no outage": {func(c *Config) { c.Fixed.Nemesis = "clock" }, []string{stretched, "clock"}, []string{"none", "kill"}},
+		"families":     {func(c *Config) { c.Fixed.Nemesis = "partition,kill,pause" }, []string{stretched, trigger, "partition:writer", "kill:all", "pause", "every="}, others},
+		"go trial":     {func(c *Config) { c.KeepTrial, c.Trial.Nemesis = true, nemesis.Kills() }, []string{stretched, trigger, "every="}, append(others, "partition")},
+		"default":      {func(c *Config) { c.Trial.Target.Defaults.Nemesis = "pause" }, []string{stretched, trigger}, append(others, "kill")},
+		"all but two":  {func(c *Config) { c.Fixed.Nemesis = "no-clock,no-pause" }, []string{stretched, trigger, "powerloss", "latency", "members"}, []string{"clock", "pause", "no-"}},
+		"all, but one": {func(c *Config) { c.Fixed.Nemesis = "all,no-kill" }, []string{stretched, trigger, "powerloss", "clock"}, []string{"kill"}},
+		"small skew":   {func(c *Config) { c.KeepTrial = true; c.Trial.Nemesis, _ = nemesis.Parse("max-skew=1s", 0) }, []string{trigger, "clock", ",max-skew=1s"}, []string{"--nemesis max-skew"}},
+		"no outage":    {func(c *Config) { c.Fixed.Nemesis = "clock" }, []string{stretched, "clock"}, []string{"none", "kill"}},
 		"variants": {
 			func(c *Config) { c.Fixed.Nemesis = "kill:minority,pause:n1,n2" },
 			[]string{stretched, "--nemesis kill:minority,pause:n1,n2 ", "pause:n1,n2" + trigger, "--interval 14s"},

@@ -48,6 +48,7 @@ func TestTableHasTheNamesOfPackageHistory(t *testing.T) {
 		history.MonotonicReads, history.ReadYourWrites, history.MonotonicWrites, history.WritesFollowReads,
 		history.StaleByTime, history.StaleByVersions, history.Converges, history.CounterBounds,
 		history.LastWriterWins, history.AddWins, history.LinearizableWhenHealthy, history.LosesAtMost, history.UnavailableForAtMost,
+		"one leader", "at least once", "exactly once", "lock lease",
 	}, history.Isolation)
 	p := Of(history.Claim{Guarantees: guarantee.Forms()})
 	var got []string
