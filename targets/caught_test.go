@@ -79,7 +79,7 @@ func (w weakness) expose(t *testing.T) (result checker.Result) {
 		_, result = nodetest.Run(t, trial)
 	case "partition:leader,kill:leader":
 		trial.Rate = 1000 // so that the leader answers some updates before it notices the cut
-		_, result = nodetest.Run(t, discardedUpdates.Apply(trial))
+		_, result = nodetest.Run(t, discardUpdates(t, trial))
 	case "kill:all": // Until the final reads, a lost element shows as a stale read.
 		_, result = nodetest.RunUntil(t, trial, anomaly.StaleRead)
 	default:

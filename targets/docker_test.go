@@ -73,8 +73,8 @@ func TestFollowersAreBehind(t *testing.T) {
 	}{
 		{"etcd", "reads=serializable", isolatedFollower(true), anomaly.StaleRead},
 		{"zookeeper", "reads=plain,timeouts=default", isolatedFollower(true), anomaly.StaleRead},
-		{"etcd", "lease=1s", isolatedLockHolder.forced(), anomaly.HeldTwice},
-		{"zookeeper", "session=1s", isolatedLockHolder.forced(), anomaly.HeldTwice},
+		{"etcd", "lease=1s", isolatedLockHolder, anomaly.HeldTwice},
+		{"zookeeper", "session=1s", isolatedLockHolder, anomaly.HeldTwice},
 	} {
 		t.Run(c.name+" "+c.options, func(t *testing.T) {
 			t.Parallel()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -108,105 +109,117 @@ var deposedPrimary = bySteps(func(r register) {
 	r.read(primary, func(value int64) bool { return value != lost })
 })
 
-// A scripted trial has a script, and the workload whose operations that waits for.
-type scripted struct {
-	workload func() harness.Workload
-	script   nodetest.Script
+// beside returns the trial with steps as its nemesis, while its workload runs.
+func beside(t *testing.T, trial harness.Trial, steps func(*scenario.Run)) harness.Trial {
+	t.Helper()
+	trial, err := scenario.Apply(trial, scenario.Config{T: t, Steps: steps, Beside: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return trial
 }
 
-func (s scripted) forced() forced {
-	return forced{s.script.Needs, func(_ *testing.T, trial harness.Trial) harness.Trial {
-		trial.Workload, trial.Rate = s.workload(), 100
-		trial.Quiet, trial.Recovery, trial.Timeout = 500*time.Millisecond, time.Second, time.Second
-		return s.script.Apply(trial)
-	}}
+// A watchedWorkload lets steps wait for its operations.
+type watchedWorkload struct {
+	harness.Workload
+	mu         sync.Mutex
+	operations []history.Operation // in the order of their invocation; Outcome is OK once one has succeeded
 }
 
-func through(node cluster.Node, kind history.Kind) func(history.Operation) bool {
-	return func(o history.Operation) bool { return o.Node == node && o.Kind == kind }
+func (w *watchedWorkload) Bind(client harness.Client) (harness.Invoke, error) {
+	invoke, err := w.Workload.Bind(client)
+	return func(ctx context.Context, o history.Operation) (history.Value, error) {
+		w.mu.Lock()
+		index := len(w.operations)
+		w.operations = append(w.operations, o)
+		w.operations[index].Outcome = history.Info
+		w.mu.Unlock()
+		output, err := invoke(ctx, o)
+		if err == nil && ctx.Err() == nil {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.operations[index].Outcome = history.OK
+		}
+		return output, err
+	}, err
 }
 
-// discardedUpdates has an isolated leader acknowledge updates, and then heals the cluster under another leader.
-var discardedUpdates = nodetest.Script{
-	Needs: []cluster.Fault{cluster.CutFault},
-	Steps: func(ctx context.Context, s *nodetest.Stage) error {
-		leader, err := s.AwaitLeader(ctx)
-		if err != nil {
-			return err
+func (w *watchedWorkload) invoked() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return len(w.operations)
+}
+
+// await returns the first matching operation after the skipped ones.
+func (w *watchedWorkload) await(r *scenario.Run, what string, skipped int, match func(history.Operation) bool) (found history.Operation) {
+	r.Await(what, func() error {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		i := slices.IndexFunc(w.operations[skipped:], match)
+		if i < 0 {
+			return errors.New("there was none")
 		}
-		if err := s.Isolate(ctx, leader); err != nil {
-			return err
-		}
-		isUpdate := func(o history.Operation) bool { return o.Kind == history.Add || o.Kind == history.Increment }
-		if _, err := s.Await(ctx, "an update through the isolated leader", func(o history.Operation) bool { return o.Node == leader && isUpdate(o) }); err != nil {
-			return err
-		}
-		if _, err := s.AwaitLeader(ctx, leader); err != nil {
-			return err
-		}
-		_, err = s.Await(ctx, "an update through the other nodes", func(o history.Operation) bool { return o.Node != leader && isUpdate(o) })
-		return err
-	},
+		found = w.operations[skipped+i]
+		return nil
+	})
+	return found
+}
+
+// discardUpdates has an isolated leader acknowledge updates, and then heals the cluster under another leader.
+func discardUpdates(t *testing.T, trial harness.Trial) harness.Trial {
+	load := &watchedWorkload{Workload: trial.Workload}
+	trial.Workload = load
+	updated := func(o history.Operation) bool {
+		return o.Outcome == history.OK && (o.Kind == history.Add || o.Kind == history.Increment)
+	}
+	return beside(t, trial, func(r *scenario.Run) {
+		leader := r.Leader()
+		r.Inject("partition:" + leader + ":silent")
+		load.await(r, "an update through the isolated leader", load.invoked(), func(o history.Operation) bool { return o.Node == leader && updated(o) })
+		r.Leader(leader)
+		load.await(r, "an update through the other nodes", load.invoked(), func(o history.Operation) bool { return o.Node != leader && updated(o) })
+	})
 }
 
 // isolatedLockHolder forces two holders of a lock that expires with a lease or session. Clients
 // contend for one lock, and the first holder keeps it while it cannot reach its node. The nodes stay
 // connected, so no election is needed.
-var isolatedLockHolder = scripted{
-	func() harness.Workload {
-		return &workloads.Lock{Locks: 1, LockLife: time.Hour, Hold: 40 * time.Second, LongHold: 40 * time.Second}
-	},
-	nodetest.Script{
-		Needs: []cluster.Fault{cluster.CutFault, cluster.ClientFault},
-		Steps: func(ctx context.Context, s *nodetest.Stage) error {
-			first, err := s.AwaitAny(ctx, "a holder", func(o history.Operation) bool { return o.Kind == history.Acquire })
-			if err != nil {
-				return err
-			}
-			if err := s.Cut(ctx, first.Node, cluster.Clients); err != nil {
-				return err
-			}
-			_, err = s.AwaitAny(ctx, "a second holder", func(o history.Operation) bool { return o.Kind == history.Acquire && o.Process != first.Process })
-			if err := errors.Join(err, s.Heal(ctx)); err != nil {
-				return err
-			}
-			// A hold is known to last only until its holder's last operation.
-			return s.AwaitInvocation(ctx, "the first holder's next operation", func(o history.Operation) bool { return o.Process == first.Process })
-		},
-	},
-}
+var isolatedLockHolder = forced{[]cluster.Fault{cluster.CutFault, cluster.ClientFault}, func(t *testing.T, trial harness.Trial) harness.Trial {
+	load := &watchedWorkload{Workload: &workloads.Lock{Locks: 1, LockLife: time.Hour, Hold: 40 * time.Second, LongHold: 40 * time.Second}}
+	trial.Workload, trial.Rate = load, 100
+	trial.Quiet, trial.Recovery, trial.Timeout = 500*time.Millisecond, time.Second, time.Second
+	acquired := func(o history.Operation) bool { return o.Outcome == history.OK && o.Kind == history.Acquire }
+	return beside(t, trial, func(r *scenario.Run) {
+		first := load.await(r, "a holder", 0, acquired)
+		r.Inject("partition:clients-" + first.Node + ":silent")
+		load.await(r, "a second holder", 0, func(o history.Operation) bool { return acquired(o) && o.Process != first.Process })
+		r.Heal()
+		// A hold is known to last only until its holder's last operation.
+		load.await(r, "the first holder's next operation", load.invoked(), func(o history.Operation) bool { return o.Process == first.Process })
+	})
+}}
 
-// laggardAtTheCentre lets a follower miss committed entries, and then leaves it the only node that
-// reaches a majority. A correct Raft elects no leader then, so the script ends only if the follower
-// wins with votes that it should not get. Clients only overwrite one register, which hides the lost
-// entries from them.
-var laggardAtTheCentre = scripted{
-	func() harness.Workload {
-		return workloads.Register{Keys: 1, KeyLife: time.Hour, ReadPercent: -1, CompareAndSetPercent: -1}
-	},
-	nodetest.Script{
-		Needs: []cluster.Fault{cluster.CutFault},
-		Steps: func(ctx context.Context, s *nodetest.Stage) error {
-			leader, err := s.AwaitLeader(ctx)
-			if err != nil {
-				return err
+// overwrites has only writes of one register, which hide lost entries from the clients.
+var overwrites = workloads.Register{Keys: 1, KeyLife: time.Hour, ReadPercent: -1, CompareAndSetPercent: -1}
+
+// centreLaggard lets one of five nodes miss committed entries, and then leaves it the only one that
+// reaches a majority. A correct Raft elects no leader then, so the steps end only if the laggard
+// wins with votes that it should not get.
+func centreLaggard(t *testing.T, trial harness.Trial) harness.Trial {
+	load := &watchedWorkload{Workload: trial.Workload}
+	trial.Workload = load
+	return beside(t, trial, func(r *scenario.Run) {
+		cut := func(a, b cluster.Node) { r.Inject("partition:" + a + ":to=" + b + ":silent") }
+		leader := r.Leader()
+		followers := slices.DeleteFunc(r.Nodes(), func(n cluster.Node) bool { return n == leader })
+		cut(followers[0], leader)
+		load.await(r, "a commit without the laggard", load.invoked(), func(o history.Operation) bool { return o.Outcome == history.OK && o.Node == leader })
+		others := append(followers[1:], leader)
+		for i, node := range others {
+			for _, other := range others[i+1:] {
+				cut(node, other)
 			}
-			followers := slices.DeleteFunc(slices.Clone(s.Cluster.Nodes()), func(n cluster.Node) bool { return n == leader })
-			laggard := followers[0]
-			if err := s.Cut(ctx, laggard, leader); err != nil {
-				return err
-			}
-			if _, err := s.Await(ctx, "a commit without the laggard", through(leader, history.Write)); err != nil {
-				return err
-			}
-			others := append(followers[1:], leader)
-			for i, node := range others[:len(others)-1] {
-				if err := s.Cut(ctx, node, others[i+1:]...); err != nil {
-					return err
-				}
-			}
-			_, err = s.AwaitLeader(ctx, others...)
-			return err
-		},
-	},
+		}
+		r.Leader(others...)
+	})
 }

@@ -95,14 +95,14 @@ func TestBrokenLogs(t *testing.T) {
 		t.Run(string(bug), func(t *testing.T) {
 			t.Parallel()
 			trial := harness.Trial{
-				Target: raft.Target(raft.Options{Bug: bug}), World: virtual, Workload: laggardAtTheCentre.workload(),
+				Target: raft.Target(raft.Options{Bug: bug}), World: virtual, Workload: overwrites,
 				Quiet: 200 * time.Millisecond, Rate: 200, Duration: time.Second, Recovery: 2 * time.Second,
 			}
 			switch bug {
 			case raft.KeepTail: // Every client writes during the cut, and no snapshot replaces the tail.
 				trial.Nemesis, trial.Rate, trial.Settings = lostTail{}, 600, map[string]string{"snapshot_interval": "1h"}
 			case raft.Boast:
-				trial = laggardAtTheCentre.script.Apply(trial)
+				trial = centreLaggard(t, trial)
 			}
 			_, result := nodetest.Run(t, trial)
 			inLogs := slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == broken && v.Part == checker.LogsPart })

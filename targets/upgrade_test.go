@@ -2,7 +2,6 @@ package targets_test
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/feature/scenario"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
@@ -96,23 +96,13 @@ func TestUpgradeForgets(t *testing.T) {
 		}
 		return program
 	}}
-	upgrade, err := nemesis.Parse("upgrade", time.Second)
-	if err != nil {
-		t.Fatal(err)
-	}
-	apart := nodetest.Script{
-		Needs: append(upgrade.Needs(), cluster.CutFault),
-		Steps: func(ctx context.Context, s *nodetest.Stage) error {
-			if err := errors.Join(s.Isolate(ctx, "n1"), s.Cut(ctx, "n2", "n3")); err != nil {
-				return err
-			}
-			stage := s.Stage
-			stage.Duration = 3 * time.Second // one replacement of each node
-			return upgrade.Play(ctx, stage)
-		},
-	}
-	_, result := nodetest.Run(t, apart.Apply(harness.Trial{
-		Target: raft, World: virtual, Workload: workloads.Set{}, Nodes: 3, Rate: 100, Quiet: time.Second, Recovery: 2 * time.Second,
+	trial := harness.Trial{Target: raft, World: virtual, Workload: workloads.Set{}, Nodes: 3, Rate: 100, Quiet: time.Second, Recovery: 2 * time.Second}
+	_, result := nodetest.Run(t, beside(t, trial, func(r *scenario.Run) {
+		r.Inject("partition:n1:silent,partition:n2:to=n3:silent")
+		for _, node := range r.Nodes() {
+			r.Inject("upgrade:" + node + ":for=500ms")
+			time.Sleep(time.Second)
+		}
 	}))
 	nodetest.WantAnomaly(t, result, anomaly.LostCommit)
 }
