@@ -26,11 +26,14 @@ func (sys *system) admitCertificates(program cluster.Program) {
 
 // admitOriginal passes the calendar a file of this machine or of an image, when a traced program first reads it.
 func (sys *system) admitOriginal(file files.Original) {
-	at, known := slices.BinarySearch(sys.admitted, file.RealPath)
-	if known || file.Size > calendar.MaxFileSize {
+	at, known := slices.BinarySearchFunc(sys.admitted, file.RealPath, func(f files.Original, path string) int { return strings.Compare(f.RealPath, path) })
+	if known {
 		return
 	}
-	sys.admitted = slices.Insert(sys.admitted, at, file.RealPath)
+	sys.admitted = slices.Insert(sys.admitted, at, file)
+	if file.Size > calendar.MaxFileSize {
+		return
+	}
 	contents, _ := os.ReadFile(file.RealPath) // The program gets the error too.
 	sys.admitContents(file.Path, contents, file.Modified)
 }

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"io"
 	"syscall"
 	"time"
 
@@ -11,35 +12,46 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
-// runInit runs an init command to its end, and syncs the disk. The caller holds the node's mu, which is
-// released meanwhile.
+// runInit gives the disk the effect of an init command. The caller holds the node's mu, which is released meanwhile.
 func (m *machine) runInit(command cluster.Program) error {
-	n, sys, name := m.node, m.system, m.node.place.Node
+	n := m.node
 	log, err := n.openJournal(lifecycle.InitTitle(n.starts))
 	if err != nil {
 		return err
 	}
-	path := log.file.Name()
 	defer log.end("init ended")
-	l, err := m.launchInit(command, m.configure(1000*n.number, log))
+	n.initEnded = make(chan struct{})
+	defer close(n.initEnded)
+	n.mu.Unlock()
+	defer n.mu.Lock()
+	if saved := m.savedInit(command); saved != nil {
+		return m.restoreInit(command, saved, log)
+	}
+	failure, err := m.executeInit(command, log)
+	if failure != "" {
+		return lifecycle.InitFailed(n.simulation.spec.Lost, n.place.Node, failure, log.file.Name())
+	}
+	return err
+}
+
+// executeInit runs an init command to its end, and syncs the disk. Failure says how the command has ended, unless it succeeded.
+func (m *machine) executeInit(command cluster.Program, output io.Writer) (failure string, err error) {
+	sys := m.system
+	l, err := m.launchInit(command, m.configure(1000*m.node.number, output))
 	if err != nil {
-		return err
+		return "", err
 	}
 	limit := time.AfterFunc(cluster.InitTimeout, func() { sys.launches.end(l, kernel.Exit{Signal: syscall.SIGKILL}) })
-	n.initEnded = make(chan struct{})
-	n.mu.Unlock()
 	err = l.wait()
-	n.mu.Lock()
-	close(n.initEnded)
 	switch inTime := limit.Stop(); {
 	case sys.closed:
-		return lifecycle.ErrClosed
+		return "", lifecycle.ErrClosed
 	case !inTime:
-		return lifecycle.InitFailed(n.simulation.spec.Lost, name, lifecycle.InitTimedOut, path)
+		return lifecycle.InitTimedOut, nil
 	case err != nil:
-		return lifecycle.InitFailed(n.simulation.spec.Lost, name, "ended with "+err.Error(), path)
+		return "ended with " + err.Error(), nil
 	}
-	return m.disk.Harm(cluster.Synced)
+	return "", m.disk.Harm(cluster.Synced)
 }
 
 func (m *machine) launchInit(command cluster.Program, process kernel.Config) (_ *launch, err error) {

@@ -57,7 +57,7 @@ type system struct {
 	images          imageStore
 	untested        []string // see Untested
 	deviations      simlimits.Log
-	admitted        []string // the real paths that admitOriginal has read, sorted
+	admitted        []files.Original // by admitOriginal, sorted by their real paths
 	builder         builder
 	coverage        codecoverage.Recorder
 	sites           lockstep.Sites

@@ -22,7 +22,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 	"github.com/rashomon-io/rashomon/internal/world/patch"
 )
@@ -188,7 +187,6 @@ func Test(ctx context.Context, call caller.Call, packageDir string, virtual bool
 		return binary, func() {}, err
 	}
 	remove = func() { os.RemoveAll(dir) }
-	_ = gobuild.Share() // A worker that needs the cache reports why it cannot be opened.
 	assignment, err := call.Assign(dir, "", time.Time{})
 	if err != nil {
 		return binary, remove, err

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -56,6 +57,7 @@ type agedDisks struct {
 
 // NewPool is like [pool.New].
 func NewPool(ctx context.Context, binary pool.Binary, ahead int, limit time.Duration) (*Pool, error) {
+	_ = gobuild.Share() // A worker that needs the cache reports why it cannot be opened.
 	workers, err := pool.New(ctx, binary, ahead, limit)
 	return &Pool{Pool: workers, aged: map[agingKey]func() (agedDisks, error){}}, err
 }

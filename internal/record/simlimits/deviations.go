@@ -48,6 +48,9 @@ type Deviation struct {
 // A Log has the deviations of a trial. It uses no lock or map, so it cannot change the order of a simulation.
 type Log struct{ deviations []Deviation }
 
+// IsEmpty reports whether no deviation has occurred.
+func (l *Log) IsEmpty() bool { return len(l.deviations) == 0 }
+
 // add returns when the deviation first occurred, or the zero time if the log is nil or full.
 func (l *Log) add(d Deviation) time.Time {
 	if l == nil {

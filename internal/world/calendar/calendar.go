@@ -27,6 +27,9 @@ type Calendar struct {
 	onMove  func(reason string)
 }
 
+// At returns a calendar that stays at a date.
+func At(date time.Time) *Calendar { return &Calendar{date: date} }
+
 type key struct{}
 
 // Carry returns a context from which [Of] returns c.

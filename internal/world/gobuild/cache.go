@@ -31,8 +31,8 @@ const (
 	invocations = "invocations"
 )
 
-// kept is how many unused workspaces and invocations stay in the cache. Binaries count towards its size.
-const kept = 20
+// These many unused directories stay in the cache, whose size counts only binaries. An invocation may hold the disks of nodes.
+const keptWorkspaces, keptInvocations = 20, 2
 
 // invocationVariable passes the directory of an invocation to its workers.
 const invocationVariable = "RASHOMON_BUILDS"
@@ -83,9 +83,10 @@ func openCache() (*cache, error) {
 		if c.invocation, err = os.MkdirTemp(parent, ""); err != nil {
 			return nil, err
 		}
-		if err := usercache.Hold(c.invocation); err != nil {
+		if err := c.create(c.invocation); err != nil { // Another process may have trimmed it.
 			return nil, err
 		}
+		trim(parent, keptInvocations)
 	}
 	opened.Store(c)
 	return c, nil
@@ -148,9 +149,7 @@ func (c *cache) add(ctx context.Context, key, name string, compile func(work, ou
 			return "", err
 		}
 	}
-	for _, kind := range []string{workspaces, invocations} {
-		trim(filepath.Join(c.root, kind))
-	}
+	trim(filepath.Join(c.root, workspaces), keptWorkspaces)
 	return path, nil
 }
 
@@ -178,7 +177,7 @@ func (c *cache) store(output, name string) (string, error) {
 }
 
 // trim removes the directories in parent that no process holds, except the most recently used.
-func trim(parent string) {
+func trim(parent string, kept int) {
 	entries, _ := os.ReadDir(parent)
 	infos := xslices.FilterMap(entries, func(entry os.DirEntry) (os.FileInfo, bool) {
 		info, err := entry.Info()

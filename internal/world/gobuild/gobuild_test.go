@@ -230,7 +230,7 @@ func TestSimulationFlags(t *testing.T) {
 
 func TestTrimKeepsRecentAndHeldDirectories(t *testing.T) {
 	parent := t.TempDir()
-	for i := range kept + 3 {
+	for i := range keptWorkspaces + 3 {
 		dir := filepath.Join(parent, fmt.Sprint(i))
 		err := os.Mkdir(dir, 0o755)
 		if i == 0 {
@@ -240,8 +240,8 @@ func TestTrimKeepsRecentAndHeldDirectories(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	trim(parent)
-	for i := range kept + 3 {
+	trim(parent, keptWorkspaces)
+	for i := range keptWorkspaces + 3 {
 		if _, err := os.Stat(filepath.Join(parent, fmt.Sprint(i))); (err != nil) != (i == 1 || i == 2) {
 			t.Errorf("directory %d: %v", i, err)
 		}

@@ -18,7 +18,7 @@ type backing struct {
 	node    *inode
 	fd      int // the real descriptor, or -1
 	created bool
-	// original is the path of the real file of the host or of an image, which is only read. It is empty for other files.
+	// original is the path of the real file of the host, of an image or of an export, which is only read. It is empty for other files.
 	original string
 
 	length int64
@@ -167,6 +167,9 @@ func (b *backing) readReal(p []byte, at int64) (int, error) {
 }
 
 func (b *backing) WriteAt(p []byte, at int64) (int, error) {
+	if err := b.detach(); err != nil {
+		return 0, err
+	}
 	for done := 0; done < len(p); {
 		fd, err := b.descriptor()
 		if err != nil {
@@ -189,6 +192,9 @@ func (b *backing) WriteAt(p []byte, at int64) (int, error) {
 func (b *backing) Truncate(length int64) error {
 	if length == b.length {
 		return nil
+	}
+	if err := b.detach(); err != nil {
+		return err
 	}
 	if b.created {
 		fd, err := b.descriptor()

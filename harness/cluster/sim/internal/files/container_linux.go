@@ -212,15 +212,3 @@ func (d *Disk) Executables(dir string) (names []string) {
 	}
 	return names
 }
-
-// detach gives a file of an image its own copy of the contents, before they change.
-func (b *backing) detach() error {
-	if b.original == "" {
-		return nil
-	}
-	b.node.reportOriginal()
-	b.closeReal()
-	source := &backing{node: b.node, fd: -1, original: b.original, length: b.length, extent: b.extent}
-	b.original, b.length, b.extent = "", 0, 0
-	return b.copyFrom(source)
-}

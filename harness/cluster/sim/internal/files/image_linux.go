@@ -20,7 +20,7 @@ type imageEntry struct {
 	Name, Target       []byte
 	Number             uint64
 	Mode, UID, GID     uint32
-	Length             int64
+	Length, Extent     int64
 	Accessed, Modified unix.Timespec
 	Evidence           bool
 	Entries            []imageEntry
@@ -56,7 +56,7 @@ func exportEntries(parent *inode, dir string, buffer []byte) (entries []imageEnt
 			Length: n.size(), Accessed: n.accessed, Modified: n.modified, Evidence: n.evidence,
 		}
 		if n.backing != nil {
-			err = n.backing.export(contentPath(dir, n.number), buffer)
+			e.Extent, err = n.backing.extent, n.backing.export(contentPath(dir, n.number), buffer)
 		} else {
 			e.Entries, err = exportEntries(n, dir, buffer)
 		}
@@ -78,51 +78,33 @@ func (b *backing) export(path string, buffer []byte) error {
 }
 
 // Import fills the data directory of a disk that has not been used with what Export has written. It is durable at once.
+// Contents are copied only when they change, so dir must stay until the disk is closed.
 func (d *Disk) Import(dir string) error {
 	var entries []imageEntry
 	text, err := os.ReadFile(filepath.Join(dir, imageIndex))
-	if err != nil {
-		return err
+	if err == nil {
+		err = json.Unmarshal(text, &entries)
 	}
-	if err := json.Unmarshal(text, &entries); err != nil {
-		return err
+	if err == nil {
+		importEntries(d.data, entries, dir, map[uint64]*inode{})
 	}
-	return importer{dir, make([]byte, copyBufferSize), map[uint64]*inode{}}.fill(d.data, entries)
+	return err
 }
 
-type importer struct {
-	dir    string
-	buffer []byte
-	inodes map[uint64]*inode // by exported number, so that hard links stay
-}
-
-func (in importer) fill(parent *inode, entries []imageEntry) (err error) {
+// importEntries fills a directory. Inodes has those so far by their exported numbers, so that hard links stay.
+func importEntries(parent *inode, entries []imageEntry, dir string, inodes map[uint64]*inode) {
 	for _, e := range entries {
-		if n := in.inodes[e.Number]; n != nil {
+		if n := inodes[e.Number]; n != nil {
 			parent.link(string(e.Name), n)
 			continue
 		}
 		n := parent.disk.newInode(dataZone, e.Mode)
-		in.inodes[e.Number], n.uid, n.gid, n.target, n.evidence = n, e.UID, e.GID, string(e.Target), e.Evidence
+		inodes[e.Number], n.uid, n.gid, n.target, n.evidence = n, e.UID, e.GID, string(e.Target), e.Evidence
 		parent.link(string(e.Name), n)
-		if n.backing != nil {
-			err = n.backing.load(contentPath(in.dir, e.Number), e.Length, in.buffer)
-		} else {
-			err = in.fill(n, e.Entries)
+		if b := n.backing; b != nil {
+			b.original, b.length, b.extent = contentPath(dir, e.Number), e.Length, e.Extent
 		}
-		if err != nil {
-			return err
-		}
+		importEntries(n, e.Entries, dir, inodes)
 		n.accessed, n.modified = e.Accessed, e.Modified
 	}
-	return nil
-}
-
-func (b *backing) load(path string, length int64, buffer []byte) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	_, err = io.CopyBuffer(io.NewOffsetWriter(b.open(), 0), io.NewSectionReader(file, 0, length), buffer)
-	return errors.Join(err, b.Truncate(length), b.Close(), file.Close())
 }

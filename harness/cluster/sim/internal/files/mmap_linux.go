@@ -155,6 +155,10 @@ func (f *openFile) mappable() (int, error) {
 		return 0, unix.EACCES
 	case f.contents == nil:
 		return 0, unix.ENODEV
+	case f.canWrite() || f.node.zone == dataZone: // The mapping must show later writes.
+		if err := f.node.backing.detach(); err != nil {
+			return 0, err
+		}
 	}
 	return f.node.backing.descriptor()
 }

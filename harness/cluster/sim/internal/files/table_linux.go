@@ -284,10 +284,6 @@ func (f *openFile) prepare(truncate bool) (err error) {
 		return syscalls.Escape("tried to open the real device, pipe or socket " + n.path())
 	case n.zone == hostZone && modifies:
 		return n.disk.outside(n.path())
-	case modifies:
-		if err := n.backing.detach(); err != nil {
-			return err
-		}
 	}
 	f.contents, err = n.openRegular()
 	if err != nil || !truncate {

@@ -56,6 +56,7 @@ const (
 //go:linkname kill
 //go:linkname killClients
 //go:linkname endHolderDelays
+//go:linkname endInit
 //go:linkname deliver
 //go:linkname redirect
 //go:linkname race
@@ -70,6 +71,7 @@ var (
 	race        bool
 
 	endHolderDelays func() int64
+	endInit         func()
 )
 
 // ErrUnpatched means that the program was not built with the patched runtime.
@@ -106,6 +108,14 @@ func NewNode(handler Handler, stallOdds uint64, holderGap time.Duration) Process
 func EndHolderDelays() {
 	if endHolderDelays != nil {
 		time.Sleep(time.Duration(endHolderDelays()))
+	}
+}
+
+// EndInit lets an init function run a simulation, after which it must exit. Otherwise the simulation's goroutines would
+// count as background work of a package, whose timers never fire in virtual time.
+func EndInit() {
+	if endInit != nil {
+		endInit()
 	}
 }
 

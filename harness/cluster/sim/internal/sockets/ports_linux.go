@@ -51,6 +51,7 @@ func (p *ports) choosePort(kind int) uint16 {
 }
 
 func (s *socket) bind(address netip.AddrPort) error {
+	s.owner.stack.Used = true
 	h := s.owner.host
 	if address.Port() == 0 {
 		address = netip.AddrPortFrom(address.Addr(), h.choosePort(s.kind))

@@ -144,6 +144,7 @@ func (s *socket) servedPort(to netip.AddrPort) (_ netip.AddrPort, direct bool) {
 
 // connect returns EINPROGRESS if a stream socket has begun to connect.
 func (s *socket) connect(to netip.AddrPort) error {
+	s.owner.stack.Used = true
 	target, to, source := s.destination(to)
 	switch {
 	case s.stream != nil || s.listening:

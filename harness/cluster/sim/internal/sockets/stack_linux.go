@@ -29,6 +29,9 @@ type Stack struct {
 
 	spare   lifecycle.AddressPool
 	vacated map[netip.Addr]bool // the former addresses of hosts
+
+	// Used is set once a process has bound an IP socket, or has tried to connect one or to send with it.
+	Used bool
 }
 
 // A host is a node or the clients. It outlives processes.

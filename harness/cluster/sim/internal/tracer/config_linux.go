@@ -30,6 +30,8 @@ type Config struct {
 	Delay time.Duration
 	// DelayGap is the mean time between the random delays of its threads, or 0 for none.
 	DelayGap time.Duration
+	// LockGap is the same for the delays at locks, which cost more.
+	LockGap time.Duration
 	// MemoryIsSet is false if Kernel.Memory is a default, which all processes together may exceed with a warning.
 	MemoryIsSet bool
 	// Wall converts virtual time to the program's wall clock, which it has read that often since the last call.

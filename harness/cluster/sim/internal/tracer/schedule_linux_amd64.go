@@ -35,7 +35,7 @@ type scheduler struct {
 	busyCalls int64 // since all threads last waited
 
 	nextDelay, nextLockDelay moment
-	lockGap                  time.Duration // like DelayGap, for the delays at locks
+	lockGap                  time.Duration // see Config.LockGap
 	omitsDelays              bool          // a replay has left out a delay, and need no longer equal the original
 }
 
@@ -62,7 +62,7 @@ func (m *program) wakeBy(at moment) { m.next = min(m.next, at) }
 // schedule runs threads until the program ends.
 func (m *program) schedule() {
 	switchOdds := [...]uint64{2, 8, 64, 512}[m.config.Seed>>8%4] // of choosing a thread again after a call that does not block
-	m.lockGap = min(m.config.DelayGap, 40*time.Millisecond)
+	m.lockGap = min(m.config.LockGap, 40*time.Millisecond)
 	for t := (*thread)(nil); !m.ended(); {
 		if t == nil || !t.canRun() || m.random()%switchOdds == 0 && !t.keepsTurn() {
 			t = m.choose()

@@ -60,6 +60,7 @@ type simBubble struct {
 //go:linkname simKillVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.kill
 //go:linkname simKillClientsVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.killClients
 //go:linkname simEndDelaysVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.endHolderDelays
+//go:linkname simEndInitVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.endInit
 //go:linkname simRaceVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks.race
 //go:linkname simStackTopVar github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls.stackTop
 var (
@@ -69,6 +70,7 @@ var (
 	simKillVar        = simKill
 	simKillClientsVar = simKillClients
 	simEndDelaysVar   = simEndHolderDelays
+	simEndInitVar     = simEndInit
 	simRaceVar        = raceenabled
 	simStackTopVar    = simStackTop
 )

@@ -12,6 +12,9 @@ func simInitializing() bool {
 	return gp.process == &simInit && gp.goid == 1 && bubbleSeed.Load() != 0
 }
 
+// simEndInit ends package initialization for the caller, which will exit instead of returning to it.
+func simEndInit() { getg().process = nil }
+
 // simInitRandom is the state of simReadInit.
 var simInitRandom uint64
 
