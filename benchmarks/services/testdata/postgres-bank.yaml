@@ -1,0 +1,25 @@
+# Accounts in PostgreSQL. See bugs.tsv.
+name: postgres-bank
+options:
+  bug: [none, unlocked-transfer]
+  stage: [bug, partial, right]
+roles:
+  - name: store
+    count: 1
+    dependency: true
+    init: {program: [/usr/lib/postgresql/15/bin/initdb, -D, "{{.Data}}/pg", -U, app, -A, trust, --no-sync]}
+    files: {hba.conf: "host all all all trust\n"}
+    program: [/usr/lib/postgresql/15/bin/postgres, -D, "{{.Data}}/pg", -h, "{{host .Listen}}", -p, "{{port .Listen}}",
+      "--hba_file={{.Data}}/hba.conf", --unix_socket_directories=, --dynamic_shared_memory_type=mmap]
+    ready:
+      run: [/usr/lib/postgresql/15/bin/psql, "postgres://app@{{.Address}}/postgres", -1, -v, ON_ERROR_STOP=1, -f, "{{.Dir}}/schema.sql"]
+      answer: ok
+  - name: api
+    count: 3
+    serves: true
+    go: .
+    args: [-listen, "{{.Listen}}", -bug, "{{.Options.bug}}", -stage, "{{.Options.stage}}",
+      -store, 'postgres://app@{{.AddressOf "store"}}/postgres?sslmode=disable&connect_timeout=2&pool_max_conns=16']
+client:
+  read-all: {http: GET /accounts}
+  transfer: {http: "POST /transfers/{{index .Values 0}}/{{index .Values 1}}/{{index .Values 2}}"}

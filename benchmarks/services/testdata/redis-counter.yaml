@@ -1,0 +1,20 @@
+# A counter of likes in Redis. See bugs.tsv.
+name: redis-counter
+options:
+  bug: [none, get-then-set]
+  stage: [bug, partial, right]
+roles:
+  - name: store
+    count: 1
+    dependency: true
+    program: [redis-server, --dir, "{{.Data}}", --appendonly, "yes", --protected-mode, "no",
+      --bind, "{{host .Listen}}", --port, "{{port .Listen}}"]
+  - name: api
+    count: 3
+    serves: true
+    go: .
+    args: [-listen, "{{.Listen}}", -bug, "{{.Options.bug}}", -stage, "{{.Options.stage}}",
+      -store, '{{.AddressOf "store"}}']
+client:
+  read: {http: GET /likes}
+  increment: {http: "POST /likes/{{.Value}}"}

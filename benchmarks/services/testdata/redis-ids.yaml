@@ -1,0 +1,19 @@
+# Order numbers from Redis. See bugs.tsv.
+name: redis-ids
+options:
+  bug: [none, expiring-sequence]
+  stage: [bug, partial, right]
+roles:
+  - name: store
+    count: 1
+    dependency: true
+    program: [redis-server, --dir, "{{.Data}}", --appendonly, "yes", --protected-mode, "no",
+      --bind, "{{host .Listen}}", --port, "{{port .Listen}}"]
+  - name: api
+    count: 3
+    serves: true
+    go: .
+    args: [-listen, "{{.Listen}}", -bug, "{{.Options.bug}}", -stage, "{{.Options.stage}}",
+      -store, '{{.AddressOf "store"}}']
+client:
+  generate: {http: POST /orders}
