@@ -625,7 +625,8 @@ type Cluster interface {
 	// from, or, a *Bypass, one has at another address. Nil if there is nothing to say.
 	Linked() error
 	// Collect copies the node's data, what is in Place.Data, into the directory
-	// dir, which it makes: regular files, whole, and CollectLimit bytes at most.
+	// dir, which it makes: regular files, whole, and CollectLimit bytes at most, as well as directories
+	// and the symbolic links that stay within the data. Other users get no more permissions than they had.
 	// An error says what is missing of the copy. Pause the node first, or the
 	// files may not be of one moment. If the Spec has DiskFault, what a node that runs or
 	// is paused has not synced may be missing. If there are patterns, only files come whose

@@ -156,11 +156,11 @@ func unpack(from io.Reader, dir string) error {
 		if err != nil {
 			return err
 		}
-		switch header.Typeflag {
+		switch mode := fs.FileMode(header.Mode).Perm(); header.Typeflag {
 		case tar.TypeDir:
-			err = root.MkdirAll(header.Name, 0o777)
+			err = root.MkdirAll(header.Name, mode|0o700)
 		case tar.TypeReg:
-			err = write(root, header.Name, files)
+			err = write(root, header.Name, mode, files)
 		}
 		if err != nil {
 			return err
@@ -168,11 +168,11 @@ func unpack(from io.Reader, dir string) error {
 	}
 }
 
-func write(root *os.Root, name string, content io.Reader) error {
+func write(root *os.Root, name string, mode fs.FileMode, content io.Reader) error {
 	if err := root.MkdirAll(path.Dir(name), 0o777); err != nil {
 		return err
 	}
-	file, err := root.Create(name)
+	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode|0o600)
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package docker
 import (
 	"context"
 	"errors"
-	"path"
 
 	"github.com/moby/moby/client"
 
@@ -24,9 +23,9 @@ func (n *node) collect(ctx context.Context, dir string, patterns []string) error
 		return err
 	}
 	defer packed.Content.Close()
-	into, err := collect.Into(dir, cluster.CollectLimit, patterns...)
+	into, err := collect.Into(dir, data, cluster.CollectLimit, patterns...)
 	if err != nil {
 		return err
 	}
-	return errors.Join(into.Unpack(packed.Content, path.Base(data)), into.Close())
+	return errors.Join(into.Unpack(packed.Content), into.Close())
 }

@@ -204,7 +204,7 @@ func (p prompt) Write(b []byte) (int, error) {
 func pack([]string) error {
 	packed := tar.NewWriter(os.Stdout)
 	err := filepath.WalkDir(agent.Data, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
+		if err != nil {
 			return err
 		}
 		info, err := entry.Info()
@@ -224,7 +224,17 @@ func add(packed *tar.Writer, path string, info fs.FileInfo) error {
 	if err != nil {
 		return err
 	}
-	if !info.Mode().IsRegular() {
+	mode := int64(info.Mode().Perm())
+	switch {
+	case info.IsDir():
+		return packed.WriteHeader(&tar.Header{Name: name, Typeflag: tar.TypeDir, Mode: mode})
+	case info.Mode().Type() == fs.ModeSymlink:
+		target, err := os.Readlink(path)
+		if err != nil {
+			return err
+		}
+		return packed.WriteHeader(&tar.Header{Name: name, Typeflag: tar.TypeSymlink, Linkname: target})
+	case !info.Mode().IsRegular():
 		return packed.WriteHeader(&tar.Header{Name: name, Typeflag: tar.TypeFifo}) // which says no more than that it is no file
 	}
 	file, err := os.Open(path)
@@ -232,7 +242,7 @@ func add(packed *tar.Writer, path string, info fs.FileInfo) error {
 		return err
 	}
 	defer file.Close()
-	if err := packed.WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: info.Size()}); err != nil {
+	if err := packed.WriteHeader(&tar.Header{Name: name, Mode: mode, Size: info.Size()}); err != nil {
 		return err
 	}
 	_, err = io.CopyN(packed, file, info.Size())

@@ -245,11 +245,11 @@ func (n *node) collect(ctx context.Context, dir string, patterns []string) (err 
 	}
 	defer packed.Close()
 	defer context.AfterFunc(ctx, func() { packed.Close() })()
-	into, err := collect.Into(dir, cluster.CollectLimit, patterns...)
+	into, err := collect.Into(dir, agent.Data, cluster.CollectLimit, patterns...)
 	if err != nil {
 		return err
 	}
-	return errors.Join(into.Unpack(packed, path.Base(agent.Data)), into.Close())
+	return errors.Join(into.Unpack(packed), into.Close())
 }
 
 // close ends what is left here of a node whose pod is gone.

@@ -94,17 +94,24 @@ func skipHole(file *os.File, offset int64) int64 {
 	return next
 }
 
-// CopyDir copies the directory from to the directory to, as [os.CopyFS] does.
+// CopyDir copies the directory from to the directory to, as [os.CopyFS] does, but does not widen the
+// permissions of other users.
 func CopyDir(to, from string) error {
+	if err := os.MkdirAll(to, 0o777); err != nil { // from may be a private temporary directory
+		return err
+	}
 	return fs.WalkDir(os.DirFS(from), ".", func(name string, entry fs.DirEntry, err error) error {
 		source, target := filepath.Join(from, name), filepath.Join(to, name)
-		switch {
+		if err != nil {
+			return err
+		}
+		switch info, err := entry.Info(); {
 		case err != nil:
 			return err
 		case entry.IsDir():
-			return os.MkdirAll(target, 0o777)
+			return os.MkdirAll(target, info.Mode().Perm()|0o700)
 		case entry.Type().IsRegular():
-			return copyFile(target, source)
+			return copyFile(target, source, info)
 		case entry.Type() != fs.ModeSymlink:
 			return &fs.PathError{Op: "copy", Path: source, Err: fs.ErrInvalid}
 		}
@@ -116,17 +123,13 @@ func CopyDir(to, from string) error {
 	})
 }
 
-func copyFile(to, from string) error {
+func copyFile(to, from string, info fs.FileInfo) error {
 	source, err := os.Open(from)
 	if err != nil {
 		return err
 	}
 	defer source.Close()
-	info, err := source.Stat()
-	if err != nil {
-		return err
-	}
-	target, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o666|info.Mode().Perm())
+	target, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600|info.Mode().Perm())
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -17,10 +18,12 @@ import (
 
 // A Copy is a directory that receives a node's files, whole and up to a limit.
 // Blocks of zeros become holes, and do not count towards it.
-// What cannot be had is left out, and told by Close.
+// Files and directories keep their permissions, because servers such as PostgreSQL refuse wider ones, but the owner
+// can always read and remove them. What cannot be had is left out, and told by Close.
 type Copy struct {
 	root     *os.Root
-	patterns []string // of path.Match; none means every file
+	source   string   // the data directory, as the node names it
+	patterns []string // of path.Match; none means every file, directory and link
 	limit    int64
 	left     int64 // bytes
 	tooMuch  int
@@ -29,9 +32,9 @@ type Copy struct {
 }
 
 // Into makes the directory, which may exist, and returns the copy of at most
-// limit bytes, of files whose names match one of the patterns, if there are any. It
+// limit bytes of source, of files whose names match one of the patterns, if there are any. It
 // must be closed.
-func Into(dir string, limit int64, patterns ...string) (*Copy, error) {
+func Into(dir, source string, limit int64, patterns ...string) (*Copy, error) {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return nil, err
 	}
@@ -39,7 +42,7 @@ func Into(dir string, limit int64, patterns ...string) (*Copy, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Copy{root: root, patterns: patterns, limit: limit, left: limit}, nil
+	return &Copy{root: root, source: source, patterns: patterns, limit: limit, left: limit}, nil
 }
 
 // Wants returns whether the copy is to have a file of that slash-separated name.
@@ -50,15 +53,48 @@ func (c *Copy) Wants(name string) bool {
 	})
 }
 
+// AddDir makes a directory, unless the copy has patterns. The name "." stands for the data directory itself.
+func (c *Copy) AddDir(name string, mode fs.FileMode) error {
+	if len(c.patterns) > 0 {
+		return nil
+	}
+	if err := c.root.MkdirAll(name, 0o777); err != nil {
+		return err
+	}
+	made, err := c.root.Stat(name)
+	if err != nil {
+		return err
+	}
+	return c.root.Chmod(name, made.Mode()&mode.Perm()|0o700) // no wider than the umask allows
+}
+
+// AddSymlink makes a relative symbolic link, so that the copy can be moved. It omits a link that leads out of the
+// data directory, or to what the patterns may have left out.
+func (c *Copy) AddSymlink(name, target string) error {
+	parent := path.Join(c.source, path.Dir(name))
+	if !path.IsAbs(target) {
+		target = path.Join(parent, target)
+	}
+	if len(c.patterns) > 0 || !strings.HasPrefix(path.Clean(target)+"/", c.source+"/") {
+		c.Omit(name)
+		return nil
+	}
+	relative, err := filepath.Rel(parent, target)
+	if err != nil {
+		return err
+	}
+	return errors.Join(c.root.RemoveAll(name), c.root.Symlink(relative, name))
+}
+
 // Add writes a file of that size, unless that would exceed the limit. Names are
 // slash-separated and relative; none leads out of the directory.
-func (c *Copy) Add(name string, size int64, content io.Reader) error {
-	return c.AddSparse(name, size, 0, content)
+func (c *Copy) Add(name string, mode fs.FileMode, size int64, content io.Reader) error {
+	return c.AddSparse(name, mode, size, 0, content)
 }
 
 // AddSparse is like Add for a file that continues with the given number of zeros. They are not
 // read or written, and do not count towards the limit.
-func (c *Copy) AddSparse(name string, size, zeros int64, content io.Reader) (err error) {
+func (c *Copy) AddSparse(name string, mode fs.FileMode, size, zeros int64, content io.Reader) (err error) {
 	if size > c.left && c.tooMuch > 0 { // only one file is copied in vain
 		c.tooMuch++
 		c.example = name
@@ -68,7 +104,7 @@ func (c *Copy) AddSparse(name string, size, zeros int64, content io.Reader) (err
 	if err := c.root.MkdirAll(filepath.Dir(name), 0o777); err != nil {
 		return err
 	}
-	file, err := c.root.Create(name)
+	file, err := c.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode.Perm()|0o600)
 	if err != nil {
 		return err
 	}
@@ -86,8 +122,9 @@ func (c *Copy) AddSparse(name string, size, zeros int64, content io.Reader) (err
 	return err
 }
 
-// Unpack adds the files of a tar that the copy wants, whose names begin with a directory's.
-func (c *Copy) Unpack(packed io.Reader, directory string) error {
+// Unpack adds what the copy wants of a tar, whose names begin with the last element of the source.
+func (c *Copy) Unpack(packed io.Reader) error {
+	within := func(name string) string { return path.Clean("." + strings.TrimPrefix(name, path.Base(c.source))) }
 	for files := tar.NewReader(packed); ; {
 		header, err := files.Next()
 		if err == io.EOF {
@@ -96,15 +133,24 @@ func (c *Copy) Unpack(packed io.Reader, directory string) error {
 		if err != nil {
 			return err
 		}
-		name := strings.TrimPrefix(header.Name, directory+"/")
+		name, mode := within(header.Name), fs.FileMode(header.Mode)
 		switch {
-		case header.Typeflag == tar.TypeDir || !c.Wants(name):
+		case header.Typeflag == tar.TypeDir:
+			err = c.AddDir(name, mode)
+		case !c.Wants(name):
 		case header.Typeflag == tar.TypeReg || header.Typeflag == tar.TypeGNUSparse:
-			if err := c.Add(name, header.Size, files); err != nil {
-				return err
+			err = c.Add(name, mode, header.Size, files)
+		case header.Typeflag == tar.TypeSymlink:
+			err = c.AddSymlink(name, header.Linkname)
+		case header.Typeflag == tar.TypeLink:
+			if c.root.Link(within(header.Linkname), name) != nil { // Its first name was left out.
+				c.Omit(name)
 			}
 		default:
 			c.Omit(name)
+		}
+		if err != nil {
+			return err
 		}
 	}
 }

@@ -90,35 +90,48 @@ func (d *Dir) Write(files map[string][]byte) error {
 
 // Collect implements cluster.Cluster's Collect for this directory.
 func (d *Dir) Collect(ctx context.Context, dir string, patterns []string) (err error) {
-	into, err := collect.Into(dir, cluster.CollectLimit, patterns...)
+	into, err := collect.Into(dir, d.path, cluster.CollectLimit, patterns...)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, into.Close()) }()
-	return filepath.WalkDir(d.path, func(path string, entry fs.DirEntry, err error) error {
+	return filepath.WalkDir(d.path, func(path string, _ fs.DirEntry, err error) error {
 		if err == nil {
 			err = ctx.Err()
 		}
-		if err != nil || entry.IsDir() {
+		if err != nil {
 			return err
 		}
 		name, err := filepath.Rel(d.path, path)
-		if err != nil || !into.Wants(filepath.ToSlash(name)) {
+		if err != nil || !into.Wants(name) {
 			return err
 		}
-		if !entry.Type().IsRegular() {
-			into.Omit(name)
-			return nil
-		}
-		file, err := os.Open(path)
-		if err != nil {
-			return err
-		}
-		defer file.Close()
-		info, err := file.Stat()
-		if err != nil {
-			return err
-		}
-		return into.Add(filepath.ToSlash(name), info.Size(), file)
+		return add(into, name, path)
 	})
+}
+
+// add copies what is at path, without the entries of a directory.
+func add(into *collect.Copy, name, path string) error {
+	info, err := os.Lstat(path)
+	switch {
+	case err != nil:
+		return err
+	case info.IsDir():
+		return into.AddDir(name, info.Mode())
+	case info.Mode().Type() == fs.ModeSymlink:
+		target, err := os.Readlink(path)
+		if err != nil {
+			return err
+		}
+		return into.AddSymlink(name, target)
+	case !info.Mode().IsRegular():
+		into.Omit(name)
+		return nil
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return into.Add(name, info.Mode(), info.Size(), file)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"math/rand/v2"
 	"os"
@@ -142,25 +143,33 @@ func (d *Disk) Collect(ctx context.Context, dir string, patterns []string) (err 
 	if err := d.absorbAll(); err != nil {
 		return err
 	}
-	into, err := collect.Into(dir, cluster.CollectLimit, patterns...)
+	into, err := collect.Into(dir, d.data.path(), cluster.CollectLimit, patterns...)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, into.Close()) }()
-	for name, n := range d.data.leaves() {
-		switch {
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case !into.Wants(name):
-		case n.backing == nil:
-			into.Omit(name)
-		default:
-			b := n.backing.open()
-			err := into.AddSparse(name, b.extent, b.length-b.extent, io.NewSectionReader(b, 0, b.extent))
-			if err := errors.Join(err, b.Close()); err != nil {
-				return err
-			}
+	return d.data.addTo(ctx, into, ".")
+}
+
+// addTo copies n, and all that is beneath it.
+func (n *inode) addTo(ctx context.Context, into *collect.Copy, name string) error {
+	switch mode := fs.FileMode(n.mode); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case n.isDir():
+		err := into.AddDir(name, mode)
+		for i := 0; i < len(n.entries) && err == nil; i++ {
+			err = n.entries[i].node.addTo(ctx, into, path.Join(name, n.entries[i].name))
 		}
+		return err
+	case !into.Wants(name):
+	case n.backing != nil:
+		b := n.backing.open()
+		return errors.Join(into.AddSparse(name, mode, b.extent, b.length-b.extent, io.NewSectionReader(b, 0, b.extent)), b.Close())
+	case n.target != "":
+		return into.AddSymlink(name, n.target)
+	default:
+		into.Omit(name)
 	}
 	return nil
 }
