@@ -1,7 +1,6 @@
 package docker
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"debug/buildinfo"
@@ -9,6 +8,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"runtime"
@@ -62,19 +62,27 @@ func (e *engine) image(ctx context.Context, of func(context.Context) (rebuild.Pr
 	if err != nil {
 		return "", err
 	}
-	content, err := os.ReadFile(path)
+	file, err := os.Open(path)
 	if err != nil {
 		return "", err
 	}
+	defer file.Close()
 	main := ""
-	if info, err := buildinfo.Read(bytes.NewReader(content)); err == nil {
+	if info, err := buildinfo.Read(file); err == nil {
 		main = info.Path
 	}
 	dockerfile := fmt.Sprintf(dockerfile, main)
-	hash := sha256.Sum256(slices.Concat([]byte(dockerfile), content))
-	name := "rashomon:" + hex.EncodeToString(hash[:])
+	hash := sha256.New()
+	if _, err := io.Copy(hash, io.MultiReader(strings.NewReader(dockerfile), file)); err != nil {
+		return "", err
+	}
+	name := "rashomon:" + hex.EncodeToString(hash.Sum(nil))
 	if _, err := e.api.ImageInspect(ctx, name); !errdefs.IsNotFound(err) {
 		return name, err
+	}
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return "", err
 	}
 	if err := e.buildImage(ctx, name, map[string][]byte{"/Dockerfile": []byte(dockerfile), "/rashomon": content}); err != nil {
 		return "", fmt.Errorf("cannot build the Docker image %s: %w", name, err)
