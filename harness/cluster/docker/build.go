@@ -64,8 +64,7 @@ func (c *containers) names(name string) (host string, all []string) {
 	return host, slices.Concat([]string{name, service, host}, more.Aliases)
 }
 
-// createHolder creates and starts the holder, learns the node's addresses, and
-// gives it an agent.
+// createHolder creates and starts the holder, and learns the node's addresses.
 func (n *node) createHolder(ctx context.Context) error {
 	var ports []string
 	bindings := network.PortMap{}
@@ -105,10 +104,7 @@ func (n *node) createHolder(ctx context.Context) error {
 	if _, err := n.engine.api.ContainerStart(ctx, n.holder, client.ContainerStartOptions{}); err != nil {
 		return fmt.Errorf("start the node's network container: %w", n.engine.explainBinding(err))
 	}
-	if err := n.learnAddresses(ctx); err != nil {
-		return err
-	}
-	return n.createAgent(ctx)
+	return n.learnAddresses(ctx)
 }
 
 // learnAddresses asks the engine for the holder's IP address and published ports.

@@ -99,17 +99,21 @@ const closeTimeout = 2 * time.Minute
 const worldName = "docker"
 
 // World returns the world of containers.
-func World() cluster.World { return &world{agent.NewLacks(map[cluster.Fault]error{})} }
+func World() cluster.World { return &world{lacks: agent.NewLacks(map[cluster.Fault]error{})} }
 
-type world struct{ lacks *agent.Lacks }
+type world struct {
+	lacks    *agent.Lacks
+	recalled sync.Once
+}
 
 func (*world) Name() string { return worldName }
 
 // idle are the arguments of a node that does nothing, which any sidecar can.
 var idle = []string{"holder"}
 
-// Supports may build a cluster of one node to find out.
+// Supports may build a cluster of one node to find out, once for a process and its workers.
 func (w *world) Supports(ctx context.Context, fault cluster.Fault) error {
+	w.recalled.Do(w.recallProbe)
 	return w.lacks.Of(ctx, w, fault, cluster.Program{Args: idle}, func(err error) bool { return errors.Is(err, errSilent) })
 }
 
@@ -136,6 +140,9 @@ func (w *world) build(ctx context.Context, spec cluster.Spec, custom *nodeCode) 
 		return nil, errors.Join(fmt.Errorf("cannot build the Docker cluster: %w", err), c.Close())
 	}
 	w.lacks.Learn(agents.Lacks(spec.Faults, func(fault cluster.Fault) string { return c.hello().Lacks[fault] }))
+	if slices.Equal(spec.Faults, cluster.Faults) {
+		shareProbe(c.hello().Lacks)
+	}
 	return c, nil
 }
 
@@ -204,7 +211,7 @@ func (c *containers) createAll(ctx context.Context) (err error) {
 	// From here on there is something to be left behind.
 	for _, step := range []func(context.Context) error{
 		c.engine.choosePublishing, c.buildImages, c.containPackages, c.keepClean, c.describeNodes, c.createShared, c.startCollector, c.createHolders, c.checkAlone,
-		c.forwardPorts, c.publishPorts, c.createTargets, c.createCompanions,
+		c.forwardPorts, c.publishPorts, c.createBesideHolders, c.createCompanions,
 	} {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -268,7 +275,8 @@ func (c *containers) createHolders(ctx context.Context) error {
 	return nil
 }
 
-func (c *containers) createTargets(ctx context.Context) error {
+// createBesideHolders creates the agents and the targets.
+func (c *containers) createBesideHolders(ctx context.Context) error {
 	programs := map[cluster.Node]cluster.Program{}
 	for name, n := range c.nodes {
 		if n.custom != nil { // Its first start creates it.
@@ -305,7 +313,13 @@ func (c *containers) createTargets(ctx context.Context) error {
 	}
 	return c.Each(ctx, "create", func(n *node, ctx context.Context) error {
 		if n.custom != nil {
-			return nil
+			return n.createAgent(ctx)
+		}
+		if !c.disks {
+			return together(func() error { return n.createAgent(ctx) }, func() error { return n.createTarget(ctx, programs[n.name]) })
+		}
+		if err := n.createAgent(ctx); err != nil { // Its answer decides whether the target starts on a disk.
+			return err
 		}
 		return n.createTarget(ctx, programs[n.name])
 	})

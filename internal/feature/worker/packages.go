@@ -18,7 +18,10 @@ import (
 func BuildPackages(ctx context.Context, trial harness.Trial, progress io.Writer) error {
 	target := trial.Target
 	report := func(step string) { oneline.Fprintf(progress, "%s: %s\n", target, step) }
-	if _, attached := trial.World.(cluster.Standing); !attached && trial.World.Name() != choice.Docker { // which builds its own
+	switch _, attached := trial.World.(cluster.Standing); {
+	case trial.World.Name() == choice.Docker: // The first worker builds the packages and probes the engine for all.
+		_ = gobuild.Share() // A worker that needs the cache reports why it cannot be opened.
+	case !attached:
 		if err := gobuild.All(ctx, programs.Packages(trial, trial.World.Name()), IsVirtual(trial.World), report); err != nil {
 			return err
 		}

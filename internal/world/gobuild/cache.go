@@ -22,7 +22,7 @@ import (
 //
 //	bin/HASH/NAME        a binary, by the hash of its contents; NAME.sources locates its covered packages
 //	work/KEY/            the lock, scratch module and link to the last binary of one build
-//	invocations/ID/KEY   a link to the binary that one invocation uses for a build
+//	invocations/ID/KEY   a link to the binary that one invocation uses for a build; see also SharedDir
 //
 // A process holds a shared lock on each directory that it uses, which protects it from trim.
 const (
@@ -57,10 +57,20 @@ func Environment() []string {
 // Share makes the workers of this process build each package once between them. It is for a process
 // that does not know their packages, and so cannot build them first.
 func Share() error {
+	_, err := SharedDir()
+	return err
+}
+
+// SharedDir returns a directory that this process shares with its parent, if it is a worker, and with the workers
+// that it starts from now on. Other commands and test binaries have their own.
+func SharedDir() (dir string, err error) {
 	built.Lock()
 	defer built.Unlock()
-	_, err := openCache()
-	return err
+	c, err := openCache()
+	if err != nil {
+		return "", err
+	}
+	return c.invocation, nil
 }
 
 // openCache joins the invocation of the parent process, or starts one. The caller holds built's lock.
@@ -86,6 +96,7 @@ func openCache() (*cache, error) {
 		if err := usercache.Hold(c.invocation); err != nil {
 			return nil, err
 		}
+		trim(parent)
 	}
 	opened.Store(c)
 	return c, nil
@@ -148,9 +159,7 @@ func (c *cache) add(ctx context.Context, key, name string, compile func(work, ou
 			return "", err
 		}
 	}
-	for _, kind := range []string{workspaces, invocations} {
-		trim(filepath.Join(c.root, kind))
-	}
+	trim(filepath.Join(c.root, workspaces))
 	return path, nil
 }
 
