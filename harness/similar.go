@@ -104,7 +104,7 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 		}
 	}
 	try := func(v settings.Values, seed uint64) fixcheck.Outcome {
-		v.Seed = seed
+		v.Seed = cmp.Or(seed, v.Seed)
 		trial, err := replay.vary(v)
 		trial.Progress = nil
 		if err == nil {
@@ -128,7 +128,7 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 	control := fixcheck.Control(settings.Of(replay))
 	control.Warmup, control.Recovery = 0, 0 // A shrunk run has hardly any.
 	runner := fixcheck.Runner{
-		Virtual: m.Virtual,
+		Virtual: m.Virtual, Shrunk: m.Replayed,
 		Run: func(redrawn bool, seed uint64) fixcheck.Outcome {
 			if redrawn {
 				return try(origin, seed)

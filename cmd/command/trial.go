@@ -329,7 +329,7 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 	flags.register(command, runDuration)
 	flags.exceptions.register(command)
 	flags.ci.register(command)
-	command.Flags().Var(timespan.NewFlag(&confirmFor, defaultFixCheckLimit), "confirm-for", "time limit of the similar runs that follow a passing --replay, or 0 for none")
+	command.Flags().Var(timespan.NewFlag(&confirmFor, defaultFixCheckLimit), "confirm-for", "time limit of the similar runs that follow a passing --replay, or 0 for none; a hunt of up to 1m follows them")
 	printsSummary(command, "the result (the contents of result.json)")
 	return command
 }

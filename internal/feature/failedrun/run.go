@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
@@ -29,6 +30,8 @@ type Options struct {
 	// Worker replays the run. By default it is the test that recorded the run, or else this program with the Catalog.
 	Worker  pool.Binary
 	Catalog spec.Catalog
+	// Hunt configures the hunt in the check of a fix, in place of the Catalog. It is for the target of a test.
+	Hunt *mix.Config
 	// Report writes a run's report again after a step has added to it.
 	Report   func(dir string) error
 	Progress io.Writer

@@ -89,9 +89,10 @@ func (r *Run) shrink(limit time.Duration, parent string, addEvidence func(small 
 		return shrunk, err
 	}
 	defer small.Close()
+	small.Similar.Trial, small.Similar.Hunt = r.Similar.Trial, r.Similar.Hunt
+	err = small.Similar.Write(small.Dir)
 	if r.Manifest.Virtual && r.ctx.Err() == nil { // in real time, the final replays of the search are the counts
-		small.Similar.Trial = r.Similar.Trial
-		err = errors.Join(addEvidence(small, shrunk.Limit), small.report())
+		err = errors.Join(err, addEvidence(small, shrunk.Limit), small.report())
 	}
 	shrunk.Similar = small.Similar
 	return shrunk, err

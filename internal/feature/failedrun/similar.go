@@ -19,8 +19,8 @@ import (
 
 // completeRecord checks a stored record, and gives a new one its seed and the trial that found the run.
 func (r *Run) completeRecord() (err error) {
-	if r.Similar.Trial != nil {
-		if err := json.Unmarshal(r.Similar.Trial, new(spec.Trial)); err != nil {
+	for _, stored := range []json.RawMessage{r.Similar.Trial, r.Similar.Hunt} {
+		if err := json.Unmarshal(stored, new(spec.Trial)); stored != nil && err != nil {
 			return fmt.Errorf("%s: %w", filepath.Join(r.Dir, fixcheck.File), err)
 		}
 	}
@@ -29,7 +29,7 @@ func (r *Run) completeRecord() (err error) {
 	}
 	origin := cmp.Or(r.seed, r.origin())
 	r.Similar.Seed = r.Manifest.Seed
-	if origin != nil {
+	if origin != nil && r.Similar.Trial == nil { // A shrunk run has that of the run which it came from.
 		r.Similar.Seed = cmp.Or(r.Manifest.Seed, origin.Seed)
 		r.Similar.Trial, err = json.Marshal(origin)
 	}
@@ -56,7 +56,7 @@ func (r *Run) similar(replay spec.Trial, redrawn bool, seed uint64) spec.Trial {
 	}
 	var trial spec.Trial
 	_ = json.Unmarshal(r.Similar.Trial, &trial) // completeRecord has tried
-	trial.Seed, trial.Target = seed, cmp.Or(replay.Target, r.Manifest.Asked())
+	trial.Seed, trial.Target = cmp.Or(seed, trial.Seed), cmp.Or(replay.Target, r.Manifest.Asked())
 	if r.Manifest.Test != "" {
 		trial.Target = replay.Target
 	}
@@ -88,10 +88,10 @@ func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fi
 	}
 	return fixcheck.Runner{
 		Parallel: replayers.parallel, Virtual: replayers.virtual, OnlyRedrawn: r.Manifest.Version == 0, Show: replayers.progress.Show,
-		UseAllTime: r.options.UseAllTime,
-		Run:        func(redrawn bool, seed uint64) fixcheck.Outcome { return run(r.similar(replay, redrawn, seed)) },
-		Control:    func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed)) },
-		Promised:   fixcheck.Promised(r.Dir),
+		UseAllTime: r.options.UseAllTime, Shrunk: r.Manifest.Replayed && r.seed == nil, Hunt: r.hunter(replay, keep),
+		Run:      func(redrawn bool, seed uint64) fixcheck.Outcome { return run(r.similar(replay, redrawn, seed)) },
+		Control:  func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed)) },
+		Promised: fixcheck.Promised(r.Dir),
 		Whole: func(seed uint64) fixcheck.Outcome {
 			return fixcheck.WithFullLoad(r.Dir, func(dir string) fixcheck.Outcome {
 				return run(checkedLike(replay, spec.Trial{Replay: dir, Target: replay.Target, Seed: seed}))

@@ -37,6 +37,7 @@ type search struct {
 	workload   string // the first one that the target supports
 	profileDir string // where run writes the coverage profile; may be empty
 	savesAll   bool   // whether runEach saves every run, whatever its result
+	mixed      bool   // whether run has drawn the trials
 	counts     bool   // whether examine counts the similar runs of a scenario
 	// raceWorker returns the worker for real processes. It is nil if run must not start any to look for data races.
 	raceWorker func(context.Context) (pool.Binary, error)
@@ -65,7 +66,7 @@ func (s *search) announce(e Example) {
 
 func (s *search) run(ctx context.Context) (Result, error) {
 	s.config.Ages, s.config.Run, s.config.TriesPOSIX = s.workers.Ages, s.workers.Run, true
-	s.config.KeepsGoing = s.options.KeepGoing
+	s.config.KeepsGoing, s.mixed = s.options.KeepGoing, true
 	if _, own := s.config.Trial.Workload.(*typedmodel.Workload); own { // its initial state is that of a new cluster
 		s.config.Ages = nil
 	}
@@ -206,6 +207,9 @@ func (s *search) examine(ctx context.Context, findings []Finding) {
 				oneline.Fprintf(s.options.Progress, "could not replay %s: %s\n", finding.Dir, oneline.Error(err))
 				continue
 			}
+			if s.mixed {
+				failed.Warn("record the hunt of", failed.FoundByHunt(s.config.Fixed))
+			}
 			s.examineRun(failed, finding)
 			failed.Close()
 			finding.identify()
@@ -237,5 +241,9 @@ func (s *search) examineRun(failed *failedrun.Run, finding *Finding) {
 
 // open opens a run or a saved failure that the hunt's workers replay.
 func (s *search) open(ctx context.Context, dir string) (*failedrun.Run, error) {
-	return failedrun.Open(ctx, dir, failedrun.Options{Worker: s.workers.Binary, Catalog: s.options.Catalog, Report: s.options.Report, Progress: s.options.Progress})
+	options := failedrun.Options{Worker: s.workers.Binary, Catalog: s.options.Catalog, Report: s.options.Report, Progress: s.options.Progress}
+	if s.config.Trial.Nemesis == nil || s.config.Trial.Nemesis.Name() != driverrun.ScenarioNemesis {
+		options.Hunt = &s.config
+	}
+	return failedrun.Open(ctx, dir, options)
 }

@@ -49,6 +49,8 @@ type Record struct {
 	Redrawn Tally `json:"redrawn,omitzero"`
 	// Trial is the spec.Trial of the redrawn runs. It is nil if it is unknown.
 	Trial json.RawMessage `json:"trial,omitempty"`
+	// Hunt is the spec.Trial that all seeds shared, if a hunt found the run.
+	Hunt json.RawMessage `json:"hunt,omitempty"`
 }
 
 // RunDir returns the directory of the run or saved failure that a nemesis.jsonl belongs to, which has its record.
@@ -84,9 +86,9 @@ func Read(dir string) (r Record, err error) {
 	return r, nil
 }
 
-// Write stores the record in a directory, unless it has no counts.
+// Write stores the record in a directory, unless the run itself says as much.
 func (r Record) Write(dir string) error {
-	if !r.Counted() {
+	if !r.Counted() && r.Hunt == nil {
 		return nil
 	}
 	r.Version = fileversion.Neighbours
@@ -175,6 +177,8 @@ type Check struct {
 	// Uncounted means that nothing was counted before the change, so the check can only find the bug again.
 	Uncounted   bool
 	Interrupted bool
+	// Wider has the runs that followed similar ones which had all passed.
+	Wider Wider
 
 	planned int // the number of passes after which the check can end
 }
@@ -197,7 +201,7 @@ func (c Check) PassesLeft() int {
 
 // clean reports whether no run has failed, most have passed, and the system does some work.
 func (c Check) clean() bool {
-	return c.Now.Failed == 0 && c.Undecided < c.Now.Runs && c.Idle+c.Unchecked == ""
+	return c.Failure == "" && c.Now.Failed == 0 && c.Undecided < c.Now.Runs && c.Idle+c.Unchecked == ""
 }
 
 func (c Check) counts() string {
@@ -228,6 +232,10 @@ func (c Check) Confirmed() bool {
 func (c Check) String() string {
 	counts := c.counts()
 	switch {
+	case c.Wider.Origin.Failed > 0:
+		return fmt.Sprintf("it is not fixed (%s): the run before shrinking, or one like it, still fails, although %s", c.Failure, counts)
+	case c.Wider.Hunt.Failed > 0:
+		return fmt.Sprintf("the fix is incomplete, or there is another bug (%s): a short hunt fails, although %s", c.Failure, counts)
 	case c.Failure != "" && c.Before.chanceOfAtMost(c.Now) < significance:
 		return fmt.Sprintf("it is much rarer but not gone, or there is another bug (%s): %s", c.Failure, counts)
 	case c.Failure != "":

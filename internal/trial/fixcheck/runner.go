@@ -51,6 +51,8 @@ type Outcome struct {
 	Thin      string
 	// NotChecked has the names of all promises that it did not check, including those that it could not exercise.
 	NotChecked []string
+	// Families are those of the faults that a seed of a hunt has injected.
+	Families []string
 	// Release disposes of the run's files. Keep is true for the first run of a check that fails.
 	Release func(keep bool)
 }
@@ -62,7 +64,7 @@ func (o Outcome) Decided() bool {
 
 // A Runner runs the similar runs of one failure.
 type Runner struct {
-	// Run runs one of either kind. Parallel calls may be under way.
+	// Run runs one of either kind. Parallel calls may be under way. A redrawn run with seed 0 is the one that was found.
 	Run      func(redrawn bool, seed uint64) Outcome
 	Parallel int
 	Virtual  bool
@@ -71,6 +73,10 @@ type Runner struct {
 	// Whole runs the failure's faults with a full load, if no similar run has checked one of Promised.
 	Whole    func(seed uint64) Outcome
 	Promised []string
+	// Shrunk means that the run which was found has not been replayed.
+	Shrunk bool
+	// Hunt, if not nil, hunts until done returns true, that many seeds have run, or no more may start.
+	Hunt func(ctx context.Context, seeds int, deadline time.Time, done func(Outcome) (stop bool)) error
 	// OnlyRedrawn is for a failure of which only the seed was saved.
 	OnlyRedrawn bool
 	// UseAllTime lets a check that cannot confirm the fix look for a failure until its limit.
@@ -149,7 +155,7 @@ func countingStatus(t Tally) string {
 }
 
 // Check runs similar runs until one fails, the fix is confirmed, most have run, or the limit has passed. If the record
-// has no counts, it runs a fixed number of both kinds instead.
+// has no counts, it runs a fixed number of both kinds instead. If they pass, the [Wider] runs follow.
 //
 // If most runs are too few to confirm the fix and ctx has a deadline, as in a test, more follow in the time that is left.
 func (r Runner) Check(ctx context.Context, before Record, most int, limit time.Duration) Check {
@@ -197,6 +203,12 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 		r.checkWhole(&check, before.Seed, unchecked[0])
 	}
 	check.Interrupted = ctx.Err() != nil
+	if check.Passed() && before.Trial != nil {
+		r.tryOrigin(ctx, &check, before)
+	}
+	if check.Passed() && r.Hunt != nil {
+		r.hunt(ctx, &check, limit)
+	}
 	return check
 }
 

@@ -127,6 +127,7 @@ func (s *Summary) Conclude(check fixcheck.Check, replayed, saved string) {
 	case check.Passed():
 		s.Verdict, s.Reason, s.Rows = Pass, check.String(), nil
 		s.Add("replay", replayed)
+		s.Add("also tried", check.Wider.String())
 	case check.Failure != "":
 		s.Verdict, s.Reason = Fail, replayed+", but "+check.String()
 	default:

@@ -1,0 +1,103 @@
+package failedrun
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"path/filepath"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/mix"
+	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/eventfile"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+)
+
+// FoundByHunt records what all seeds of the hunt that found the run have shared. The check of a fix may then use all the
+// faults that this hunt could, and otherwise only those of the run.
+func (r *Run) FoundByHunt(shared spec.Trial) (err error) {
+	shared.Target, shared.Consent, shared.Seed = "", "", 0
+	if r.Similar.Hunt, err = json.Marshal(shared); err != nil {
+		return err
+	}
+	return r.Similar.Write(r.Dir)
+}
+
+// huntedLike returns what the seeds of a hunt for the run's bug share.
+func (r *Run) huntedLike(replay spec.Trial) spec.Trial {
+	found := r.similar(replay, true, 0)
+	if r.Similar.Hunt == nil {
+		found.Nodes = cmp.Or(found.Nodes, len(r.Manifest.Nodes))
+		return found
+	}
+	var shared spec.Trial
+	_ = json.Unmarshal(r.Similar.Hunt, &shared) // completeRecord has tried
+	own := spec.Trial{Target: found.Target, World: found.World, Workload: found.Workload, Settings: found.Settings, Seed: found.Seed}
+	return checkedLike(replay, own.Or(shared))
+}
+
+// configureHunt returns the configuration of a hunt whose seeds share a trial.
+func (r *Run) configureHunt(shared spec.Trial) (mix.Config, error) {
+	if r.options.Hunt != nil {
+		config := *r.options.Hunt
+		config.Fixed = shared
+		return config, nil
+	}
+	fixed, example, err := mix.Resolve(r.ctx, shared, r.options.Catalog)
+	if err != nil {
+		return mix.Config{}, err
+	}
+	return mix.NewConfig(r.options.Catalog, fixed, example, r.options.Worker.Repeats), nil
+}
+
+// hunter implements [fixcheck.Runner.Hunt]. It returns nil if the trial that found the run is unknown or cannot vary.
+func (r *Run) hunter(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) func(context.Context, int, time.Time, func(fixcheck.Outcome) bool) error {
+	ofOtherProgram := r.options.Hunt == nil && (r.Manifest.Test != "" || r.options.Catalog.Target == nil)
+	if r.Similar.Trial == nil || ofOtherProgram || driverrun.IsScenario(r.Manifest) {
+		return nil
+	}
+	return func(ctx context.Context, seeds int, deadline time.Time, done func(fixcheck.Outcome) bool) error {
+		shared := r.huntedLike(replay)
+		config, err := r.configureHunt(shared)
+		if err != nil {
+			return err
+		}
+		workers := &trials.Workers{Binary: r.options.Worker, Virtual: r.replayers.virtual}
+		config.Ages, config.Run, config.TriesPOSIX, config.KeepsGoing = nil, workers.Run, false, false
+		series := &trials.Series{Workers: workers, Mix: mix.New(ctx, config)}
+		workers.Limit = r.replayLimit() + series.Mix.Longest()
+		ctx, stop := context.WithCancel(ctx)
+		defer stop()
+		started := 0
+		loop := trials.Loop{
+			Workers: []*trials.Workers{workers}, Deadline: deadline,
+			Next: func() (*trials.Series, uint64) {
+				started++
+				if started > seeds {
+					return nil, 0
+				}
+				return series, shared.Seed + uint64(started)
+			},
+			Done: func(run trials.Run) error {
+				outcome := judge(run.Outcome, r.Similar.Only)
+				events, _ := eventfile.Read(filepath.Join(run.Dir, history.NemesisFile)) // A trial that did not begin has none.
+				outcome.Families = xslices.FilterMap(events, func(e history.Event) (string, bool) { return e.Family, e.Type == history.Inject })
+				outcome.Release = func(first bool) {
+					if first {
+						keep(run.Trial, run.Outcome)
+					}
+				}
+				if done(outcome) {
+					stop()
+				}
+				return nil
+			},
+		}
+		return loop.Run(ctx)
+	}
+}
