@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"path/filepath"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/final"
@@ -27,7 +28,11 @@ func (t *Trial) finalReads(l *load.Load, w *workers) final.Reads {
 	}
 	waits := t.limits()
 	waits.ClockError = l.Situation.ClockError()
-	return final.Reads{Load: l, Limits: waits, Generator: w.final, HasFailed: hasFailed, Logf: t.tell}
+	reads := final.Reads{Load: l, Limits: waits, Generator: w.final, HasFailed: hasFailed, AfterFailure: time.Minute, Logf: t.tell}
+	if caller.ArgsOf(t).Temporary && t.replay.dir == "" { // A seed of a hunt waits only as long as it takes to show a plain loss.
+		reads.AfterFailure = waits.Settle() * 3 / 2
+	}
+	return reads
 }
 
 // readBack returns the check that follows the final reads.

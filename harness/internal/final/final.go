@@ -18,9 +18,6 @@ import (
 )
 
 const (
-	// maxSettlingOfFailed limits the default wait in real time if the trial has already broken the claim. The wait can
-	// then only add lost updates to the result.
-	maxSettlingOfFailed = time.Minute
 	// cleanRounds is how many rounds in a row must find nothing amiss once one has. Where each read goes
 	// to a random replica, a single round may miss the one that lacks an update.
 	cleanRounds = 4
@@ -41,7 +38,9 @@ type Reads struct {
 	Generator func(worker int) load.Generator // returns a worker's final operations
 	// HasFailed reports whether the history so far breaks the claim.
 	HasFailed func(context.Context) bool
-	Logf      func(format string, args ...any)
+	// AfterFailure then limits the default wait in real time, which can only add lost updates to the result.
+	AfterFailure time.Duration
+	Logf         func(format string, args ...any)
 }
 
 // A ReadBack is called when the wait is over, with whether the system has settled and whether the final operations
@@ -118,7 +117,7 @@ func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Re
 			return 0, amiss, cut
 		}
 		byDefaultInRealTime := f.Limits.Requested.Settle == 0 && !f.Limits.Virtual
-		if byDefaultInRealTime && now-stopped > maxSettlingOfFailed && hasFailed() {
+		if byDefaultInRealTime && now-stopped > f.AfterFailure && hasFailed() {
 			return 0, amiss, "the trial had already failed"
 		}
 		if now+pause-stopped > reportAt {

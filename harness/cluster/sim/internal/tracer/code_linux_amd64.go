@@ -16,6 +16,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/x86"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -24,7 +25,8 @@ const breakpoint = 0xcc
 
 // An object is a file that holds machine code.
 type object struct {
-	*x86.File // nil unless it is an ELF file
+	*x86.File        // nil unless it is an ELF file
+	scans     string // see scanPath
 	varying   []x86.Instruction
 	atomics   []uint64   // see atomicOffsets
 	callSites []callSite // sorted by offset
@@ -70,8 +72,12 @@ func objectOf(file files.Mappable) *object {
 	}
 	o := &object{File: x86.Parse(data)}
 	objects[key] = o
+	if file.Original != "" {
+		o.scans = scanPath(file.Real)
+	}
 	if o.File != nil {
-		o.varying = o.Varying()
+		offsets := o.scanned("varying", func() []uint64 { return xslices.Map(o.Varying(), func(in x86.Instruction) uint64 { return in.Offset }) })
+		o.varying = xslices.Map(offsets, o.At)
 	}
 	return o
 }

@@ -107,7 +107,7 @@ func (t *thread) surveyLockSites() {
 
 func (o *object) atomicOffsets() []uint64 {
 	if o.atomics == nil {
-		o.atomics = append([]uint64{}, o.Atomics()...)
+		o.atomics = append([]uint64{}, o.scanned("atomics", o.Atomics)...)
 	}
 	return o.atomics
 }

@@ -134,6 +134,9 @@ func (f *File) Varying() (found []Instruction) {
 	return found
 }
 
+// At returns the instruction that begins at an offset.
+func (f *File) At(offset uint64) Instruction { return f.instructionAt(offset, offset, offset) }
+
 // instructionAt decodes from start to the instruction that contains an offset. It skips invalid bytes before strict.
 func (f *File) instructionAt(start, strict, offset uint64) Instruction {
 	for {
