@@ -106,6 +106,11 @@ func (r *run) phases(ctx, clean context.Context) error {
 	if r.endIfCollapsed(clean) {
 		return r.failure(ctx)
 	}
+	if r.inspection.EndsWithFaults() {
+		r.load.Stop()
+		r.begin(history.Final)
+		return r.failure(ctx)
+	}
 	r.compareMembersBeforeRetry(ctx)
 	if err := r.changer.Settle(ctx, r.limits().AtMost(r.changer.Timeout, r.Recovery+limits.ForFinalReads)); err != nil {
 		r.tell("%v", err)

@@ -224,6 +224,7 @@ func (d *disk) refuse(call, name string, by ...cluster.Harm) error {
 		return nil
 	}
 	d.meter.Add(cluster.DiskActivity{Failed: 1})
+	d.trace.Failed(call, name, d.trace.Caller())
 	why := syscall.EIO
 	if d.harm == cluster.Full {
 		why = syscall.ENOSPC

@@ -37,6 +37,8 @@ const (
 	delayPrior                   = 0.1 // four times as much if no fault is linked to the witness
 )
 
+const delayFamily = "goroutine delay"
+
 // events lists what was injected before the case's violation.
 func (c *Case) events(trace inspect.Trace) (events []event) {
 	faults, firstLoss := cause.Faults(c.Run, c.Violation), history.Never
@@ -49,31 +51,31 @@ func (c *Case) events(trace inspect.Trace) (events []event) {
 		if f.Linked {
 			prior = linkedFaultPrior
 		}
-		events = append(events, event{weight: weight{prior / float64(rank+1), 1, f.Begin, f.Begin}, fault: f})
+		events = append(events, event{weight: weight{prior / float64(rank+1), 1, f.Begin, f.Begin, f.Noun()}, fault: f})
 	}
 	callers := trace.Injected.Losses
 	for _, caller := range callers {
 		rank := slices.IndexFunc(faults, func(f cause.Fault) bool { return f.Loss("", caller) != "" })
-		w := weight{lossPrior / float64(len(callers)*len(faults)+1), 1, min(firstLoss, c.At()), 0}
+		w := weight{lossPrior / float64(len(callers)*len(faults)+1), 1, min(firstLoss, c.At()), 0, ""}
 		if rank >= 0 {
 			w.prior, w.acts = lossPrior/float64(rank+1)/math.Sqrt(float64(len(callers))), faults[rank].Begin
 		}
 		events = append(events, event{weight: w, loss: caller})
 	}
 	for _, setting := range xslices.Distinct(trace.Injected.Settings) {
-		events = append(events, event{weight: weight{prior: settingPrior, worth: 1}, setting: &setting})
+		events = append(events, event{weight: weight{prior: settingPrior, worth: 1, family: "unusual setting"}, setting: &setting})
 	}
 	delays, prior := c.suspectDelays(trace.Injected.Delays, faults), delayPrior
 	if len(faults) == 0 || !faults[0].Linked {
 		prior *= 4
 	}
 	for rank := range delays {
-		w := weight{prior: prior / math.Pow(float64(rank+1), 1.3), worth: 1 / math.Sqrt(float64(len(delays))), acts: delays[rank].Time}
+		w := weight{prior: prior / math.Pow(float64(rank+1), 1.3), worth: 1 / math.Sqrt(float64(len(delays))), acts: delays[rank].Time, family: delayFamily}
 		events = append(events, event{weight: w, delay: &delays[rank]})
 	}
 	restart := xslices.Find(c.Run.Events, func(e history.Event) bool { return e.Type == history.Restart && (e.Reason == "" || e.Took > 0) })
 	if begin := restart.Time - restart.Took; restart.Type != "" && begin <= c.At() {
-		events = append(events, event{weight: weight{restartPrior, 1, begin, begin}, restart: true})
+		events = append(events, event{weight: weight{restartPrior, 1, begin, begin, "final restart"}, restart: true})
 	}
 	return events
 }
@@ -173,6 +175,12 @@ func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Eve
 	if lost := xslices.Filter(losses, func(caller string) bool { return f.Loss("", caller) != "" }); len(lost) > 0 {
 		described.Text, described.Calls = described.Text+f.Loss(c.Violation.Key, lost[0]), append(lost, described.Calls...)
 	}
+	if failure, found := c.diskFailure(f, trace.Injected.Failures); found {
+		described.Text += fmt.Sprintf(", which hit the %s of %s's file %q", failure.Call, failure.Node, failure.File)
+		if failure.Caller != "" {
+			described.Text, described.Calls = described.Text+" by "+failure.Caller, append([]string{failure.Caller}, described.Calls...)
+		}
+	}
 	if m, found := c.lateMessage(f, trace.Messages); found {
 		verb := map[inspect.Fate]string{inspect.Delayed: "delayed", inspect.Held: "held back", inspect.Dropped: "dropped"}[m.Fate]
 		described.Text += fmt.Sprintf(", which %s %s from %s to %s", verb, cmp.Or(m.Label, "a message"), m.From, m.To)
@@ -181,6 +189,18 @@ func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Eve
 		}
 	}
 	return described
+}
+
+// diskFailure returns a call that a disk error has hit: one in a file that is named after the witness's key, or else the first.
+func (c *Case) diskFailure(f *cause.Fault, failures []inspect.DiskFailure) (_ inspect.DiskFailure, found bool) {
+	hit := xslices.Filter(failures, func(d inspect.DiskFailure) bool {
+		return f.Of().DiskEffect() == history.FailedCalls && f.Begin <= d.Time && d.Time <= f.End && slices.Contains(f.Nodes, d.Node)
+	})
+	if len(hit) == 0 {
+		return inspect.DiskFailure{}, false
+	}
+	key := c.Violation.Key
+	return hit[max(slices.IndexFunc(hit, func(d inspect.DiskFailure) bool { return key != "" && strings.Contains(d.File, key) }), 0)], true
 }
 
 // lateMessage returns the message that a fault has made late during the witness, if it names the witness's key or is the first.

@@ -158,7 +158,7 @@ func (x *explainer) neededEvents(allowed time.Duration) (cause.Cause, error) {
 	if !improves || allowed*time.Duration(x.parallel) < minCauseReplays*x.replayTime() {
 		return found, nil
 	}
-	better, err := x.examine(x.c, budget{maxCauseReplays, allowed})
+	better, err := x.examine(x.c, budget{replays: maxCauseReplays, time: allowed})
 	if err != nil || x.ctx.Err() != nil {
 		return found, err
 	}

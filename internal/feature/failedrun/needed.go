@@ -17,14 +17,15 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
-// A budget limits the search for the needed events. No replay starts after its time.
+// A budget limits the search for the needed events. No replay starts after its time, unless fewer than leastReplays have
+// run and its patience has not ended.
 type budget struct {
-	replays int
-	time    time.Duration
+	replays        int
+	time, patience time.Duration
 }
 
 // briefBudget is that of every reported failure.
-var briefBudget = budget{replays: 80, time: 15 * time.Second}
+var briefBudget = budget{replays: 80, time: 15 * time.Second, patience: time.Minute}
 
 const (
 	// maxBatch limits the replays that run at once. Each is chosen as if the others had passed, so more would help little.
@@ -33,13 +34,15 @@ const (
 	branchMargin = 100 * time.Millisecond
 	// endMargin is how long after the violation a replay heals all faults.
 	endMargin = time.Second
-	// Unless at most fewEvents are left, one is only listed from the probability likely on.
-	fewEvents, likely = 3, 0.5
+	// leastReplays usually suffice to find the family of the cause.
+	leastReplays = 24
+	// likely is the probability from which an event or a family is named. Below it, the cause was not found.
+	likely = 0.9
 )
 
 // needed replays a case without some of the events that it injected, and returns those that it could not do without.
 func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) cause.Cause {
-	events, deadline := c.events(trace), time.Now().Add(limit.time)
+	events, began := c.events(trace), time.Now()
 	search := newReduction(xslices.Map(events, func(e event) weight { return e.weight }))
 	var left atomic.Int64
 	left.Store(int64(len(events)))
@@ -48,7 +51,8 @@ func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) cause.Cau
 	})()
 	failing, replays := c.briefPlan(), 0
 	failing.End = c.At() + endMargin
-	for replays < limit.replays && time.Now().Before(deadline) {
+	failing.OnlyFaults = len(c.Violation.Witness) > 0 && c.At() < c.Run.PhaseBegins(history.Recovery)
+	for replays < limit.replays && (time.Since(began) < limit.time || replays < leastReplays && time.Since(began) < limit.patience) {
 		batch := search.next(min(r.parallel, maxBatch))
 		plans := make([]inspect.Plan, len(batch))
 		var all sync.WaitGroup
@@ -85,7 +89,7 @@ func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) cause.Cau
 			left.Store(int64(len(search.kept)))
 		}
 	}
-	found := c.conclude(events, search.kept, search.needs(), trace)
+	found := c.conclude(events, search, trace)
 	found.Replays = replays
 	return found
 }
@@ -104,23 +108,30 @@ func branchTime(events []event, kept []int) time.Duration {
 	return max(first-branchMargin, 0)
 }
 
-// conclude describes the kept events, given the probability that each is needed.
-func (c *Case) conclude(events []event, kept []int, needs []float64, trace inspect.Trace) cause.Cause {
-	left := selection(events, kept)
+// conclude describes the events that the search has kept.
+func (c *Case) conclude(events []event, search *reduction, trace inspect.Trace) cause.Cause {
+	left, need := selection(events, search.kept), search.need()
 	found := cause.Cause{Anomaly: c.Violation.Anomaly, Time: c.Violation.At(), Injected: len(events), Faults: left.Faults, Restart: !left.NoRestart}
-	kept = slices.SortedStableFunc(slices.Values(kept), func(a, b int) int { return cmp.Compare(min(needs[b], certain), min(needs[a], certain)) })
-	losses := xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].loss, events[i].loss != "" })
-	likelyLosses := xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].loss, events[i].loss != "" && needs[i] >= likely })
-	for _, i := range kept {
-		switch e := events[i]; {
-		case e.loss != "":
-		case needs[i] < likely && len(kept)-len(losses) > fewEvents:
-			found.Undecided++
-		default:
-			described := c.describe(e, likelyLosses, trace)
-			described.Needed = needs[i] >= certain
-			found.Events = append(found.Events, described)
+	kept := slices.SortedStableFunc(slices.Values(search.kept), func(a, b int) int { return cmp.Compare(min(need(b), certain), min(need(a), certain)) })
+	losses := xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].loss, events[i].loss != "" && need(i) >= 0.5 })
+	named := func(i int, probability float64, format string, count ...any) {
+		described := c.describe(events[i], losses, trace)
+		described.Text, described.Needed = fmt.Sprintf(format, append(count, described.Text)...), probability >= certain
+		found.Events = append(found.Events, described)
+	}
+	for _, family := range search.families() {
+		members := xslices.Filter(kept, func(i int) bool { return events[i].family == family })
+		singled := xslices.Filter(members, func(i int) bool { return need(i) >= likely })
+		for _, i := range singled {
+			named(i, need(i), "%s")
+		}
+		if len(singled) == 0 && need(members...) >= likely {
+			named(members[0], need(members...), "one or more of %d events such as this: %s", len(members))
+		} else if open := len(members) - len(singled); open > 0 {
+			found.Undecided, found.Open = found.Undecided+open, append(found.Open, fmt.Sprint(family, " ", open))
 		}
 	}
+	sure := func(e cause.Event) bool { return e.Needed }
+	found.Events = append(xslices.Filter(found.Events, sure), slices.DeleteFunc(slices.Clone(found.Events), sure)...)
 	return found
 }

@@ -23,7 +23,8 @@ type reduction struct {
 	tried    []attempt
 	current  int // the attempts from this one on started from the last failing run
 	controls int
-	finished bool // all kept events are certain
+	untried  []string // the families that no attempt has left out as a whole, the least suspect first
+	finished bool     // all kept events are certain
 	random   *rand.Rand
 }
 
@@ -33,6 +34,8 @@ type weight struct {
 	worth float64 // of removing it
 	// A run without the event differs from begins on. If the event is needed, it is at about the time acts.
 	begins, acts time.Duration
+	// family is a noun for events that can be ruled out together. It is empty for one that is part of another.
+	family string
 }
 
 // An attempt leaves out some of the kept events. A control leaves out none, and shows how often the others fail by themselves.
@@ -64,7 +67,36 @@ const (
 var rates = [...]float64{0.02, 0.1, 0.25, 0.5, 0.75, 0.95}
 
 func newReduction(events []weight) *reduction {
-	return &reduction{events: events, kept: xslices.Indices[int](len(events)), random: rand.New(rand.NewPCG(1, 0))}
+	r := &reduction{events: events, kept: xslices.Indices[int](len(events)), random: rand.New(rand.NewPCG(1, 0))}
+	suspicion := func(family string) float64 {
+		return slices.Max(xslices.Map(r.members(family), func(i int) float64 { return events[i].prior }))
+	}
+	r.untried = r.families()
+	slices.SortStableFunc(r.untried, func(a, b string) int { return cmp.Compare(suspicion(a), suspicion(b)) })
+	return r
+}
+
+// families returns those of the kept events.
+func (r *reduction) families() []string {
+	return xslices.Distinct(xslices.FilterMap(r.kept, func(i int) (string, bool) { return r.events[i].family, r.events[i].family != "" }))
+}
+
+// members returns the kept events of a family.
+func (r *reduction) members(family string) []int {
+	return xslices.Filter(r.kept, func(i int) bool { return r.events[i].family == family })
+}
+
+// withoutFamily returns an attempt that leaves out the next untried family, or a zero one. A run has only a few families, so
+// these attempts say much even if there is time for no others.
+func (r *reduction) withoutFamily() (a attempt) {
+	for len(a.omitted) == 0 && len(r.untried) > 0 {
+		a.omitted, r.untried = r.members(r.untried[0]), r.untried[1:]
+	}
+	if len(a.omitted) == 0 {
+		return attempt{}
+	}
+	a.exactUntil = slices.Min(xslices.Map(a.omitted, func(i int) time.Duration { return r.events[i].begins }))
+	return a
 }
 
 // fails returns the probability that an attempt fails if the hypothesis is true.
@@ -127,12 +159,25 @@ func (r *reduction) sample() (all []hypothesis) {
 	return all[burnIn:]
 }
 
-// needs returns the probability that each kept event is needed.
-func (r *reduction) needs() []float64 {
-	if len(r.kept) == 0 || r.finished {
-		return slices.Repeat([]float64{1}, len(r.events))
+// need returns a function that gives the probability that one of some kept events is needed. If no attempt has failed, the
+// passes may only show that the failure is rare, so the result is then 0.
+func (r *reduction) need() func(events ...int) float64 {
+	switch {
+	case !r.hasFailed():
+		return func(...int) float64 { return 0 }
+	case len(r.kept) == 0 || r.finished:
+		return func(...int) float64 { return 1 }
 	}
-	return r.shares(r.sample())
+	hypotheses := r.sample()
+	return func(events ...int) float64 {
+		return float64(xslices.Count(hypotheses, func(h hypothesis) bool {
+			return slices.ContainsFunc(h.needed, func(i int) bool { return slices.Contains(events, i) })
+		})) / float64(len(hypotheses))
+	}
+}
+
+func (r *reduction) hasFailed() bool {
+	return slices.ContainsFunc(r.tried, func(a attempt) bool { return a.failed })
 }
 
 func (r *reduction) shares(hypotheses []hypothesis) []float64 {
@@ -149,12 +194,19 @@ func (r *reduction) shares(hypotheses []hypothesis) []float64 {
 func (r *reduction) next(n int) []attempt {
 	done := len(r.tried)
 	for len(r.tried) < done+n && len(r.kept) > 0 {
+		if a := r.withoutFamily(); a.omitted != nil {
+			r.tried = append(r.tried, a)
+			continue
+		}
 		a := r.best(r.sample())
 		if a.omitted == nil {
+			if r.controls == 0 && !r.hasFailed() { // Only a control can show that the passes mean something.
+				r.tried, r.controls = append(r.tried, attempt{}), 1
+			}
 			r.finished = len(r.tried) == done
 			break
 		}
-		if len(r.tried)%controlGap == controlGap-1 && r.controls < maxControls {
+		if r.controls < min((len(r.tried)+1)/controlGap, maxControls) {
 			a = attempt{}
 			r.controls++
 		}

@@ -36,8 +36,8 @@ func (p plantedFailure) reduce(seed uint64, attempts int) (kept, needed []int) {
 		}
 		r.add(batch)
 	}
-	needs := r.needs()
-	return r.kept, slices.DeleteFunc(slices.Clone(r.kept), func(i int) bool { return needs[i] < certain })
+	need := r.need()
+	return r.kept, slices.DeleteFunc(slices.Clone(r.kept), func(i int) bool { return need(i) < certain })
 }
 
 func TestReductionFindsTheNeededEvents(t *testing.T) {

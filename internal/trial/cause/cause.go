@@ -1,7 +1,7 @@
 // Package cause says which of the events that a trial injected caused a violation.
 //
 // The best answer comes from replays that leave events out, and is saved as a [Record]. Without one, the run's own
-// evidence links some faults to the witness, and the others are only said to coincide with it.
+// evidence may link some faults to the witness. If neither points to an event, reports say that the cause was not found.
 package cause
 
 import (
@@ -26,13 +26,14 @@ type Statement struct {
 	Rows []Row
 }
 
-// A Row is one event or remark. Its label is "needed", "likely cause", "at the time" or "the simulation".
+// A Row is one event or remark. Its label is "needed", "likely cause", "cause", "at the time" or "the simulation".
 type Row struct{ Label, Text string }
 
 // The labels of rows.
 const (
 	needed     = "needed"
 	likely     = "likely cause"
+	unknown    = "cause"
 	coincident = "at the time"
 	simulated  = "the simulation"
 )
@@ -50,8 +51,7 @@ func Of(run *history.Run, v anomaly.Violation) Statement {
 	s := Statement{Sentence: strings.Replace(v.Sentence, v.Circumstances, "", 1)}
 	if found, ok := Read(run.Dir).Find(v); ok {
 		s.Rows = found.rows()
-	}
-	if len(s.Rows) == 0 {
+	} else {
 		s.Rows = evidenceRows(run, v)
 	}
 	for i := len(s.Rows) - 1; i > 0; i-- {
@@ -67,10 +67,16 @@ func Of(run *history.Run, v anomaly.Violation) Statement {
 	return s
 }
 
-// rows returns nothing if the replays have neither ruled out all events nor singled out any.
 func (c Cause) rows() (rows []Row) {
 	if len(c.Events) == 0 && c.Undecided == 0 {
 		return []Row{{needed, "nothing that was injected; it also happens without faults, delays and unusual settings"}}
+	}
+	if len(c.Events) == 0 {
+		text := fmt.Sprintf("not found; %s did not rule out %d of %s", plural.Count(c.Replays, "replay"), c.Undecided, plural.Count(c.Injected, "injected event"))
+		if len(c.Open) > 0 {
+			text += " (" + strings.Join(c.Open, ", ") + ")"
+		}
+		return []Row{{unknown, text}}
 	}
 	for _, e := range c.Events[:min(len(c.Events), maxEvents)] {
 		if e.Needed {
@@ -79,7 +85,7 @@ func (c Cause) rows() (rows []Row) {
 			rows = append(rows, Row{likely, e.Text})
 		}
 	}
-	if more := len(c.Events) - len(rows) + c.Undecided; more > 0 && len(rows) > 0 {
+	if more := len(c.Events) - len(rows) + c.Undecided; more > 0 {
 		rows = append(rows, Row{Text: fmt.Sprintf("and perhaps some of %s, which %s did not rule out", plural.Count(more, "other event"), plural.Count(c.Replays, "replay"))})
 	}
 	return rows
@@ -91,12 +97,14 @@ func evidenceRows(run *history.Run, v anomaly.Violation) (rows []Row) {
 	for ; len(near) > 0 && near[0].Linked && len(rows) < maxLinked; near = near[1:] {
 		rows = append(rows, Row{likely, near[0].String() + near[0].Loss(v.Key, "")})
 	}
+	if len(rows) == 0 && len(near) > 0 {
+		rows = append(rows, Row{unknown, "not found; nothing in the run links a fault to the violation, or rules one out"})
+	}
 	switch families := xslices.Distinct(xslices.Map(near, Fault.Noun)); {
 	case len(near) > 1:
-		text := fmt.Sprintf("%s (%s)", plural.Count(len(near), "fault"), strings.Join(plural.Abridge(families, maxEvents), ", "))
-		return append(rows, Row{coincident, text + ", which may merely have coincided"})
+		return append(rows, Row{coincident, fmt.Sprintf("%s (%s)", plural.Count(len(near), "fault"), strings.Join(plural.Abridge(families, maxEvents), ", "))})
 	case len(near) == 1:
-		return append(rows, Row{coincident, near[0].String() + ", which may merely have coincided"})
+		return append(rows, Row{coincident, near[0].String()})
 	case len(rows) > 0, slices.ContainsFunc(run.Events, isUnclear):
 		return rows
 	}

@@ -55,16 +55,20 @@ func TestEvidence(t *testing.T) {
 			[]Row{
 				{likely, `power loss of n1 at 1.500 s, which tore an unsynced change to n1's file "k1": 24 bytes written`},
 				{"", `power loss of n1 at 0.500 s, which lost an unsynced change to n1's file "k0": 1 byte written`},
-				{coincident, "2 faults (latency, wrong clock), which may merely have coincided"},
+				{coincident, "2 faults (latency, wrong clock)"},
 			},
 		},
 		"a fault of the reader's node is linked": {
 			runWith(fault("pause", 8000, 8990, "n3"), fault("partition", 7000, 9500, "n2")),
-			[]Row{{likely, "partition of n2 from 7.000 s to 9.500 s"}, {coincident, "pause of n3 from 8.000 s to 8.990 s, which may merely have coincided"}},
+			[]Row{{likely, "partition of n2 from 7.000 s to 9.500 s"}, {coincident, "pause of n3 from 8.000 s to 8.990 s"}},
 		},
 		"the failover after a lost write comes before the reader's faults": {
 			runWith(ofLeader, fault("partition", 7000, 9500, "n2")),
-			[]Row{{likely, "partition of n3 from 1.005 s to 6.000 s"}, {coincident, "partition of n2 from 7.000 s to 9.500 s, which may merely have coincided"}},
+			[]Row{{likely, "partition of n3 from 1.005 s to 6.000 s"}, {coincident, "partition of n2 from 7.000 s to 9.500 s"}},
+		},
+		"a fault that is only near": {
+			runWith(fault("clock", 8000, 9500, "n2")),
+			[]Row{{unknown, "not found; nothing in the run links a fault to the violation, or rules one out"}, {coincident, "wrong clock of n2 from 8.000 s to 9.500 s"}},
 		},
 		"no fault":                  {runWith(), []Row{{coincident, "no fault"}}},
 		"no fault in simulation":    {simulated, []Row{{coincident, "no fault, but the simulation also delays messages and goroutines at random"}}},
@@ -84,7 +88,7 @@ func TestFaultDuringAFailedUpdateIsLinked(t *testing.T) {
 	run := runWith(fault("pause", 1010, 1020, "n3"), fault("pause", 2010, 2020, "n3"), fault("pause", 2030, 2040, "n4"), fault("pause", 8500, 8900, "n2"))
 	run.History.Operations = []history.Operation{swap(6, 1000*ms), swap(7, 2000*ms), read}
 	rows := Of(run, anomaly.Violation{Anomaly: anomaly.PhantomRead, Key: "k", Witness: []history.Operation{read}}).Rows
-	want := []Row{{likely, "pause of n3 from 2.010 s to 2.020 s"}, {coincident, "pause of n2 from 8.500 s to 8.900 s, which may merely have coincided"}}
+	want := []Row{{likely, "pause of n3 from 2.010 s to 2.020 s"}, {coincident, "pause of n2 from 8.500 s to 8.900 s"}}
 	if diff := cmp.Diff(want, rows); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -101,7 +105,6 @@ func TestDistantFault(t *testing.T) {
 func TestReplaysComeBeforeEvidence(t *testing.T) {
 	run := runWith(fault("partition", 7000, 9500, "n2"))
 	run.Dir = t.TempDir()
-	evidence := Of(run, lostWrite).Rows
 	for _, c := range []struct {
 		cause Cause
 		want  []Row
@@ -112,7 +115,10 @@ func TestReplaysComeBeforeEvidence(t *testing.T) {
 			[]Row{{needed, "a"}, {likely, "b"}, {"", "and perhaps some of 7 other events, which 80 replays did not rule out"}},
 		},
 		{Cause{}, []Row{{needed, "nothing that was injected; it also happens without faults, delays and unusual settings"}}},
-		{Cause{Undecided: 30}, evidence},
+		{
+			Cause{Undecided: 30, Injected: 72, Replays: 4, Open: []string{"wrong clock 21", "partition 9"}},
+			[]Row{{unknown, "not found; 4 replays did not rule out 30 of 72 injected events (wrong clock 21, partition 9)"}},
+		},
 	} {
 		c.cause.Anomaly, c.cause.Time = lostWrite.Anomaly, lostWrite.At()
 		if err := c.cause.Save(run.Dir); err != nil {

@@ -54,7 +54,13 @@ func Faults(run *history.Run, v anomaly.Violation) (faults []Fault) {
 		linkFailover(faults, decisive[0])
 	}
 	tier := func(f Fault) int {
-		return slices.Index([]bool{f.destroys, f.Linked, true}, true)
+		switch {
+		case f.destroys:
+			return 0
+		case f.Linked:
+			return 1
+		}
+		return 2
 	}
 	slices.SortStableFunc(faults, func(a, b Fault) int {
 		return cmp.Or(cmp.Compare(tier(a), tier(b)), cmp.Compare(a.distance, b.distance), cmp.Compare(a.gap, b.gap))
@@ -98,10 +104,11 @@ func failedUpdate(run *history.Run, v anomaly.Violation) (update history.Operati
 	return update, false
 }
 
-// linkDuring links the faults that hit an update's node while it ran, if there are any, in place of all others.
+// linkDuring links the faults that hit an update's node while it ran, if there are any, in place of all others. A wrong
+// clock does not hold a request up, so its overlap shows nothing.
 func linkDuring(faults []Fault, update history.Operation) {
 	during := func(f Fault) bool {
-		return f.Begin <= update.Complete && update.Invoke <= f.End && f.hits(update.Node)
+		return f.Of().On != history.OnClocks && f.Begin <= update.Complete && update.Invoke <= f.End && f.hits(update.Node)
 	}
 	if !slices.ContainsFunc(faults, during) {
 		return

@@ -33,7 +33,7 @@ func neededKinds(run *history.Run, v anomaly.Violation) []identity.Kind {
 	if len(kinds) > 0 {
 		return kinds
 	}
-	if faults := Faults(run, v); len(c.Events) == 0 && (!replayed || c.Undecided > 0) && len(faults) > 0 && faults[0].Linked {
+	if faults := Faults(run, v); !replayed && len(faults) > 0 && faults[0].Linked {
 		return []identity.Kind{identity.Of(faults[0].Event)} // which the summary calls the likely cause
 	}
 	left := *run

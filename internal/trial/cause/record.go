@@ -28,6 +28,8 @@ type Cause struct {
 	// Events are those that were needed or probably were, the most certain first. Undecided counts the others that are left.
 	Events    []Event `json:"events"`
 	Undecided int     `json:"undecided"`
+	// Open counts the undecided events by their families, as in "partition 3".
+	Open []string `json:"open,omitempty"`
 	// Faults has the numbers of all faults that are left.
 	Faults   []int `json:"faults"`
 	Restart  bool  `json:"restart,omitempty"` // whether the restart of all nodes after the load is left

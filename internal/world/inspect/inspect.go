@@ -29,6 +29,8 @@ type Plan struct {
 	// Recovery, if positive, limits the wait for the cluster to recover. If it does not, or a node has crashed, the run then
 	// ends without final reads.
 	Recovery time.Duration `json:"recovery,omitempty"`
+	// OnlyFaults ends the run with its faults phase, for a violation that was complete by then.
+	OnlyFaults bool `json:"only_faults,omitempty"`
 
 	// Only leaves out some of what the original injected.
 	Only Selection `json:"only,omitzero"`
@@ -159,6 +161,9 @@ func (s *Session) CatchUpLimit(wait time.Duration) time.Duration {
 	}
 	return min(wait, s.plan.CatchUp)
 }
+
+// EndsWithFaults reports whether the run needs neither recovery nor final reads.
+func (s *Session) EndsWithFaults() bool { return s != nil && s.plan.OnlyFaults }
 
 // EndsEarly reports whether the run needs no final reads after a crash or a failure to recover.
 func (s *Session) EndsEarly() bool { return s != nil && s.plan.Recovery > 0 }

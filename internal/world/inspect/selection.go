@@ -24,6 +24,24 @@ type Injected struct {
 	// Losses are the callers that had unsynced changes at a power loss.
 	Losses   []string  `json:"losses,omitempty"`
 	Settings []Setting `json:"settings,omitempty"`
+	// Failures are the calls that an injected disk error has hit.
+	Failures []DiskFailure `json:"failures,omitempty"`
+}
+
+// A DiskFailure is a call that has failed, or has written only a part.
+type DiskFailure struct {
+	Node   string        `json:"node"`
+	Time   time.Duration `json:"time_ns"`
+	Call   string        `json:"call"` // such as "write"
+	File   string        `json:"file"`
+	Caller string        `json:"caller"`
+}
+
+// Failed records a call that an injected error has hit. The caller is as of [Disk.Caller].
+func (d Disk) Failed(call, file, caller string) {
+	if s := d.Session; d.Traces() && len(s.injected.Failures) < maxTraced {
+		s.injected.Failures = append(s.injected.Failures, DiskFailure{d.Node, s.now(), call, file, caller})
+	}
 }
 
 // A Delay is a random pause of one goroutine. One without a Site stands for all delays of a Program.Main.

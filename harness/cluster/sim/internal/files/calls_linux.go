@@ -12,6 +12,13 @@ import (
 // Do executes a system call. The error is nil, a syscall.Errno, a [syscalls.Escape], or
 // [syscalls.ErrNotHandled] if the call has nothing to do with files or memory mappings.
 func (t *Table) Do(c *syscalls.Call) (uintptr, error) {
+	if t.disk.config.Trace.Traces() {
+		return t.doTraced(c)
+	}
+	return t.do(c)
+}
+
+func (t *Table) do(c *syscalls.Call) (uintptr, error) {
 	switch c.Trap {
 	case unix.SYS_READ, unix.SYS_WRITE, unix.SYS_READV, unix.SYS_WRITEV, unix.SYS_PREAD64, unix.SYS_PWRITE64,
 		unix.SYS_PREADV, unix.SYS_PWRITEV, unix.SYS_PREADV2, unix.SYS_PWRITEV2, unix.SYS_LSEEK, unix.SYS_GETDENTS64,
