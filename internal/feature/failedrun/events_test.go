@@ -15,6 +15,40 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
+// needing returns a result of reduction.need under which at most one of the events with the given probabilities is needed.
+func needing(each ...float64) func(...int) float64 {
+	return func(events ...int) float64 { return xslices.Sum(events, func(i int) float64 { return each[i] }) }
+}
+
+func TestOnlyWhatReplaysShowIsNamed(t *testing.T) {
+	const ms = time.Millisecond
+	c := &Case{
+		Run: &history.Run{Events: []history.Event{
+			{Type: history.Inject, Fault: 1, Family: "clock", Time: 300 * ms, Nodes: []string{"n1"}},
+			{Type: history.Inject, Fault: 2, Family: "eio", Time: 200 * ms, Nodes: []string{"n2"}},
+			{Type: history.Inject, Fault: 3, Family: "eio", Time: 100 * ms, Nodes: []string{"n3"}},
+		}},
+		Violation: anomaly.Violation{Key: "k", Witness: []history.Operation{{Node: "n1", Invoke: 400 * ms, Complete: 410 * ms, Outcome: history.OK}}},
+	}
+	trace := inspect.Trace{Injected: inspect.Injected{Failures: []inspect.DiskFailure{
+		{Node: "n3", Time: 210 * ms, Call: "write", File: "k"},
+		{Node: "n2", Time: 220 * ms, Call: "write", File: "index"},
+		{Node: "n2", Time: 230 * ms, Call: "sync", File: "k.log", Caller: "main.save (disk.go:7)"},
+	}}}
+	const diskError = `disk error on n2 since 0.200 s, which hit the sync of n2's file "k.log" by main.save (disk.go:7)`
+	for want, need := range map[string]func(...int) float64{
+		"[] [wrong clock 1 disk error 2]":                                           needing(0.6, 0.3, 0.1),
+		"[" + diskError + "] [disk error 1 wrong clock 1]":                          needing(0.01, 0.95, 0.04),
+		"[one or more of 2 events such as this: " + diskError + "] [wrong clock 1]": needing(0.01, 0.5, 0.49),
+	} {
+		found := c.conclude(c.events(trace), []int{0, 1, 2}, need, trace)
+		got := fmt.Sprint(xslices.Map(found.Events, func(e cause.Event) string { return e.Text }), found.Open)
+		if got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
 func TestEventsAreSelectedAndDescribed(t *testing.T) {
 	const ms, caller = time.Millisecond, "main.save (disk.go:7)"
 	c := &Case{
@@ -53,7 +87,7 @@ func TestEventsAreSelectedAndDescribed(t *testing.T) {
 		}
 	}
 
-	found := c.conclude(events, []int{0, 1, 2, 3, 4}, []float64{1, 1, 1, 0.1, 0.7, 0}, trace)
+	found := c.conclude(events, []int{0, 1, 2, 3, 4}, needing(1, 1, 1, 0.1, 0.92, 0), trace)
 	got := xslices.Map(found.Events, func(e cause.Event) string { return fmt.Sprint(e.Needed, " ", e.Text) })
 	if diff := cmp.Diff([]string{
 		`true power loss of n1 at 1.500 s, which lost an unsynced change to n1's file "log": 8 bytes written by main.save (disk.go:7)`,
@@ -82,7 +116,7 @@ func TestReplaysCanLeaveOutTheFinalRestart(t *testing.T) {
 	if len(events) != 1 || selection(events, []int{0}).NoRestart || !selection(events, nil).NoRestart {
 		t.Fatalf("the restart cannot be selected among %+v", events)
 	}
-	if found := c.conclude(events, nil, []float64{1}, inspect.Trace{}); len(found.Events) > 0 {
+	if found := c.conclude(events, nil, needing(1), inspect.Trace{}); len(found.Events) > 0 {
 		t.Errorf("a replay failed without the restart, but the cause is %+v", found.Events)
 	}
 }

@@ -38,6 +38,8 @@ const (
 	leastReplays = 24
 	// likely is the probability from which an event or a family is named. Below it, the cause was not found.
 	likely = 0.9
+	// A lost write is only a detail of its power loss, and is named from the probability likelierThanNot on.
+	likelierThanNot = 0.5
 )
 
 // needed replays a case without some of the events that it injected, and returns those that it could not do without.
@@ -89,7 +91,7 @@ func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) cause.Cau
 			left.Store(int64(len(search.kept)))
 		}
 	}
-	found := c.conclude(events, search, trace)
+	found := c.conclude(events, search.kept, search.need(), trace)
 	found.Replays = replays
 	return found
 }
@@ -108,30 +110,30 @@ func branchTime(events []event, kept []int) time.Duration {
 	return max(first-branchMargin, 0)
 }
 
-// conclude describes the events that the search has kept.
-func (c *Case) conclude(events []event, search *reduction, trace inspect.Trace) cause.Cause {
-	left, need := selection(events, search.kept), search.need()
+// conclude describes the kept events. Need is as of [reduction.need].
+func (c *Case) conclude(events []event, kept []int, need func(...int) float64, trace inspect.Trace) cause.Cause {
+	left := selection(events, kept)
 	found := cause.Cause{Anomaly: c.Violation.Anomaly, Time: c.Violation.At(), Injected: len(events), Faults: left.Faults, Restart: !left.NoRestart}
-	kept := slices.SortedStableFunc(slices.Values(search.kept), func(a, b int) int { return cmp.Compare(min(need(b), certain), min(need(a), certain)) })
-	losses := xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].loss, events[i].loss != "" && need(i) >= 0.5 })
-	named := func(i int, probability float64, format string, count ...any) {
-		described := c.describe(events[i], losses, trace)
-		described.Text, described.Needed = fmt.Sprintf(format, append(count, described.Text)...), probability >= certain
+	kept = slices.SortedStableFunc(slices.Values(kept), func(a, b int) int { return cmp.Compare(min(need(b), certain), min(need(a), certain)) })
+	losses := xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].loss, events[i].loss != "" && need(i) >= likelierThanNot })
+	name := func(prefix string, oneOf ...int) {
+		described := c.describe(events[oneOf[0]], losses, trace)
+		described.Text, described.Needed = prefix+described.Text, need(oneOf...) >= certain
 		found.Events = append(found.Events, described)
 	}
-	for _, family := range search.families() {
+	for _, family := range xslices.Distinct(xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].family, events[i].family != "" })) {
 		members := xslices.Filter(kept, func(i int) bool { return events[i].family == family })
 		singled := xslices.Filter(members, func(i int) bool { return need(i) >= likely })
 		for _, i := range singled {
-			named(i, need(i), "%s")
+			name("", i)
 		}
 		if len(singled) == 0 && need(members...) >= likely {
-			named(members[0], need(members...), "one or more of %d events such as this: %s", len(members))
+			name(fmt.Sprintf("one or more of %d events such as this: ", len(members)), members...)
 		} else if open := len(members) - len(singled); open > 0 {
 			found.Undecided, found.Open = found.Undecided+open, append(found.Open, fmt.Sprint(family, " ", open))
 		}
 	}
-	sure := func(e cause.Event) bool { return e.Needed }
-	found.Events = append(xslices.Filter(found.Events, sure), slices.DeleteFunc(slices.Clone(found.Events), sure)...)
+	isNeeded := func(e cause.Event) bool { return e.Needed }
+	found.Events = append(xslices.Filter(found.Events, isNeeded), slices.DeleteFunc(slices.Clone(found.Events), isNeeded)...)
 	return found
 }

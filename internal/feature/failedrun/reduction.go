@@ -71,14 +71,9 @@ func newReduction(events []weight) *reduction {
 	suspicion := func(family string) float64 {
 		return slices.Max(xslices.Map(r.members(family), func(i int) float64 { return events[i].prior }))
 	}
-	r.untried = r.families()
+	r.untried = xslices.Distinct(xslices.FilterMap(events, func(e weight) (string, bool) { return e.family, e.family != "" }))
 	slices.SortStableFunc(r.untried, func(a, b string) int { return cmp.Compare(suspicion(a), suspicion(b)) })
 	return r
-}
-
-// families returns those of the kept events.
-func (r *reduction) families() []string {
-	return xslices.Distinct(xslices.FilterMap(r.kept, func(i int) (string, bool) { return r.events[i].family, r.events[i].family != "" }))
 }
 
 // members returns the kept events of a family.

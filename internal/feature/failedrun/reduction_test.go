@@ -71,3 +71,25 @@ func TestReductionFindsTheNeededEvents(t *testing.T) {
 		}
 	}
 }
+
+// In a run with 72 events of four families, the least suspect family is needed.
+func TestReductionRulesOutFamiliesFirst(t *testing.T) {
+	events := make([]weight, 72)
+	for i := range events {
+		events[i] = weight{prior: linkedFaultPrior / float64(i+1), worth: 1, family: string(rune('a' + i/18))}
+	}
+	for _, recurs := range []bool{true, false} {
+		r := newReduction(events)
+		for range 4 {
+			batch := r.next(1)
+			batch[0].failed = recurs && !slices.Contains(batch[0].omitted, 70)
+			r.add(batch)
+		}
+		if recurs && !slices.Equal(r.kept, r.members("d")) {
+			t.Errorf("four replays have left %v", r.kept)
+		}
+		if need := r.need()(r.members("a")...); !recurs && need > 0 {
+			t.Errorf("four replays that all passed give the most suspect family a probability of %v", need)
+		}
+	}
+}

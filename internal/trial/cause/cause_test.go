@@ -68,7 +68,7 @@ func TestEvidence(t *testing.T) {
 		},
 		"a fault that is only near": {
 			runWith(fault("clock", 8000, 9500, "n2")),
-			[]Row{{unknown, "not found; nothing in the run links a fault to the violation, or rules one out"}, {coincident, "wrong clock of n2 from 8.000 s to 9.500 s"}},
+			[]Row{{unknown, "not found; nothing in the run links a fault to the violation, or rules one out"}, {coincident, "wrong clock on n2 from 8.000 s to 9.500 s"}},
 		},
 		"no fault":                  {runWith(), []Row{{coincident, "no fault"}}},
 		"no fault in simulation":    {simulated, []Row{{coincident, "no fault, but the simulation also delays messages and goroutines at random"}}},
@@ -91,6 +91,16 @@ func TestFaultDuringAFailedUpdateIsLinked(t *testing.T) {
 	want := []Row{{likely, "pause of n3 from 2.010 s to 2.020 s"}, {coincident, "pause of n2 from 8.500 s to 8.900 s"}}
 	if diff := cmp.Diff(want, rows); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestWrongClockDuringAFailedUpdateIsNoEvidence(t *testing.T) {
+	read := history.Operation{Node: "n2", Kind: history.Read, Key: "k", Output: history.Ints(7), Invoke: 3000 * ms, Complete: 3002 * ms, Outcome: history.OK}
+	write := history.Operation{Node: "n3", Kind: history.Write, Key: "k", Input: history.Ints(7), Invoke: 2000 * ms, Complete: 2100 * ms, Outcome: history.Fail}
+	run := runWith(fault("clock", 1000, 2500, "n3"))
+	run.History.Operations = []history.Operation{write, read}
+	if rows := Of(run, anomaly.Violation{Anomaly: anomaly.PhantomRead, Key: "k", Witness: []history.Operation{read}}).Rows; rows[0].Label != unknown {
+		t.Errorf("got %v", rows)
 	}
 }
 
