@@ -1,15 +1,11 @@
 package services
 
 import (
-	"flag"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
-
-var shrinkFor = flag.Duration("shrink-for", 30*time.Second, "time limit with which BenchmarkFixes shrinks each failure")
 
 // conclusion names the result of the check of a fix.
 func conclusion(check ending) string {
@@ -37,7 +33,7 @@ func BenchmarkFixes(b *testing.B) {
 			if hunt := c.hunt(planted.target, "--for=3m"); hunt.status != 1 {
 				b.Fatal(hunt.output)
 			}
-			c.run("shrink", c.latest(), "--for="+shrinkFor.String())
+			c.run("shrink", c.latest())
 			shrunk := c.latest()
 			partial, right := c.run("run", "--replay", shrunk, planted.at("partial")), c.run("run", "--replay", shrunk, planted.at("right"))
 			row := []string{"`" + planted.name + "`", conclusion(partial), conclusion(right)}
