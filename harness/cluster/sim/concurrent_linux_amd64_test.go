@@ -39,6 +39,9 @@ func TestTracedThreadsSwitchAtLocks(t *testing.T) {
 			if again := count(lock, "gap", seed); again != output {
 				t.Errorf("%s, seed %d: %q, and then %q", lock, seed, output, again)
 			}
+			dependency := traced(guest, lock, "gap")
+			dependency.seed, dependency.dependency, dependency.act = seed, true, sleep(10*time.Second)
+			dependency.run(t).want(t, "lost 0 ")
 			if correct := count(lock, "held", seed); !strings.HasPrefix(correct, "lost 0 ") {
 				t.Errorf("%s, seed %d: the correct program %s", lock, seed, correct)
 			}

@@ -39,6 +39,7 @@ type programTest struct {
 	nodes         int    // 0 means 1
 	seed          uint64 // 0 means 1
 	port          int    // see Services.Port
+	dependency    bool   // n1 is one
 	// edit changes each node's program. It may be nil.
 	edit func(*cluster.Program)
 	// act is called when the nodes have run for two seconds. It may be nil.
@@ -63,6 +64,9 @@ func (p programTest) run(t *testing.T) programRun {
 		},
 		Exited: func(node cluster.Node, status string) { run.exits = append(run.exits, node+" "+status) },
 		Lost:   func(name, how string) { run.escapes = append(run.escapes, name+" "+how) },
+	}
+	if p.dependency {
+		spec.Roles, spec.Dependencies = map[cluster.Node]string{"n1": "store"}, []string{"store"}
 	}
 	var err error
 	ctx := inspect.Carry(t.Context(), inspect.NewSession(p.plan))

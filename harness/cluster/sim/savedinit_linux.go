@@ -25,14 +25,15 @@ import (
 
 // An initRequest has everything on which the result depends, except the files that the command reads.
 type initRequest struct {
-	Node                cluster.Node
-	Nodes, Dependencies []cluster.Node
-	OnLoopback          bool
-	Date                time.Time
-	Path                string
-	Args, Env           []string
-	Files, InitFiles    map[string][]byte
-	Memory, Disk        int64
+	Node             cluster.Node
+	Nodes            []cluster.Node
+	Dependencies     []string
+	OnLoopback       bool
+	Date             time.Time
+	Path             string
+	Args, Env        []string
+	Files, InitFiles map[string][]byte
+	Memory, Disk     int64
 }
 
 // An initResult describes a disk that the helper has exported.

@@ -146,7 +146,7 @@ func (m *machine) bootTraced(l *life, program cluster.Program, process kernel.Co
 		config.DelayGap, config.Inspection = m.system.delays.gap, n.simulation.inspection
 		config.Concurrent = func() { m.system.noteUntested(simlimits.Races) }
 	}
-	if !slices.Contains(n.simulation.spec.Dependencies, n.place.Node) { // whose own races are not under test
+	if s := n.simulation; !slices.Contains(s.spec.Dependencies, s.Role(n.place.Node)) { // whose own races are not under test
 		config.LockGap = config.DelayGap
 	}
 	belong(n.number)

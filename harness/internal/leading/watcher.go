@@ -102,7 +102,8 @@ func (w *Watcher) note(node cluster.Node, claims []pacing.Leadership, answer spa
 		if s.Node != node || continues {
 			return false
 		}
-		if w.recorded++; w.recorded <= leadership.MaxSpans {
+		w.recorded++
+		if w.recorded <= leadership.MaxSpans {
 			w.Recorder.Event(s.Event())
 		}
 		return true

@@ -11,11 +11,13 @@ import (
 func TestUnvisitedSitesCreateNoMap(t *testing.T) {
 	memory := make([]byte, protocol.Sites+unsafe.Sizeof([protocol.MaxSites]protocol.Site{}))
 	p := &Process{config: Config{Sites: new(Sites)}, child: &child{memory: memory, header: &protocol.Header{UsedSites: 1}}}
-	if p.collectVisits(); p.config.Sites.Visits != nil {
+	p.collectVisits()
+	if p.config.Sites.Visits != nil {
 		t.Error("a site without visits has created the map")
 	}
 	p.site(0).RunningVisits = 1
-	if p.collectVisits(); len(p.config.Sites.Visits) != 1 {
+	p.collectVisits()
+	if len(p.config.Sites.Visits) != 1 {
 		t.Errorf("got the visits %v, want one", p.config.Sites.Visits)
 	}
 }
