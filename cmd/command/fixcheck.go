@@ -84,7 +84,7 @@ func (c Command) concludeFixCheck(command *cobra.Command, check fixcheck.Check, 
 		brief = summary.Summary{Path: summary.PathOf(filepath.Join(replay.Run.Dir, failingNeighbourDir))}
 	}
 	brief.Conclude(check, "the recorded violation did not recur", "")
-	brief.Add("advice", c.confirmationAdvice(check, recorded))
+	brief.Add("advice", c.confirmationAdvice(check, recorded, replay.Run.Manifest.Virtual))
 	outputOf(command).summarize(brief, nil)
 	switch {
 	case check.Failure != "":
@@ -96,7 +96,7 @@ func (c Command) concludeFixCheck(command *cobra.Command, check fixcheck.Check, 
 }
 
 // confirmationAdvice says how to get a decision after a check whose passes may be chance, or returns "".
-func (c Command) confirmationAdvice(check fixcheck.Check, recorded string) string {
+func (c Command) confirmationAdvice(check fixcheck.Check, recorded string, virtual bool) string {
 	if !check.NeedsMoreRuns() {
 		return ""
 	}
@@ -105,7 +105,11 @@ func (c Command) confirmationAdvice(check fixcheck.Check, recorded string) strin
 		ways = append(ways, "allow time for "+plural.Count(left, "more run")+" with --confirm-for")
 	}
 	if len(ways) == 0 || !check.Before.Sufficient() {
-		ways = append(ways, "first count more failures with the old code: "+shell([]string{c.Name, "explain", recorded, "--for", "30m"}))
+		counting := "shrink"
+		if virtual {
+			counting = "explain"
+		}
+		ways = append(ways, "first count more failures with the old code: "+shell([]string{c.Name, counting, recorded, "--for", "30m"}))
 	}
 	return strings.Join(ways, ", or ")
 }

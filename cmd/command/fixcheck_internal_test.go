@@ -20,7 +20,10 @@ func TestConfirmationAdvice(t *testing.T) {
 		"not fixed":           {fixcheck.Check{Before: once, Now: once}, ""},
 		"serves nothing":      {fixcheck.Check{Before: once, Now: fixcheck.Tally{Runs: 16}, Idle: "no read succeeded"}, ""},
 	} {
-		got := Command{Name: "rashomon"}.confirmationAdvice(c.check, "runs/bug")
+		got := Command{Name: "rashomon"}.confirmationAdvice(c.check, "runs/bug", true)
+		if real := (Command{Name: "rashomon"}).confirmationAdvice(c.check, "runs/bug", false); real != strings.Replace(got, "explain", "shrink", 1) {
+			t.Errorf("%s, in real time: %q", name, real)
+		}
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

@@ -28,6 +28,9 @@ type event struct {
 	restart bool // of all nodes, after the final reads
 }
 
+// destroyedData reports whether the event is a power loss that is linked to the witness, and has discarded a change.
+func (e event) destroyedData() bool { return e.fault != nil && e.fault.Linked && len(e.fault.Lost) > 0 }
+
 // These are the probabilities that the most suspect event of a kind is needed. They fall with an event's rank.
 const (
 	linkedFaultPrior, faultPrior = 0.6, 0.35

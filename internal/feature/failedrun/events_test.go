@@ -87,6 +87,9 @@ func TestEventsAreSelectedAndDescribed(t *testing.T) {
 		}
 	}
 
+	if found := c.conclude(events, []int{0, 1}, needing(0.6, 0.6), trace); len(found.Events) != 1 || found.Events[0].Kind != "powerloss" {
+		t.Errorf("got %v, want only the fault that has also destroyed data", found.Events)
+	}
 	found := c.conclude(events, []int{0, 1, 2, 3, 4}, needing(1, 1, 1, 0.1, 0.92, 0), trace)
 	got := xslices.Map(found.Events, func(e cause.Event) string { return fmt.Sprint(e.Needed, " ", e.Text) })
 	if diff := cmp.Diff([]string{

@@ -38,7 +38,7 @@ const (
 	leastReplays = 24
 	// likely is the probability from which an event or a family is named. Below it, the cause was not found.
 	likely = 0.9
-	// A lost write is only a detail of its power loss, and is named from the probability likelierThanNot on.
+	// Lost writes are evidence by themselves, so they and their power loss are named from the probability likelierThanNot on.
 	likelierThanNot = 0.5
 )
 
@@ -123,7 +123,7 @@ func (c *Case) conclude(events []event, kept []int, need func(...int) float64, t
 	}
 	for _, family := range xslices.Distinct(xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].family, events[i].family != "" })) {
 		members := xslices.Filter(kept, func(i int) bool { return events[i].family == family })
-		singled := xslices.Filter(members, func(i int) bool { return need(i) >= likely })
+		singled := xslices.Filter(members, func(i int) bool { return need(i) >= likely || events[i].destroyedData() && need(i) >= likelierThanNot })
 		for _, i := range singled {
 			name("", i)
 		}

@@ -88,7 +88,7 @@ func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fi
 	}
 	return fixcheck.Runner{
 		Parallel: replayers.parallel, Virtual: replayers.virtual, OnlyRedrawn: r.Manifest.Version == 0, Show: replayers.progress.Show,
-		UseAllTime: r.options.UseAllTime, Shrunk: r.Manifest.Replayed && r.seed == nil, Hunt: r.hunter(replay, keep),
+		UseAllTime: r.options.UseAllTime, Shrunk: r.Manifest.Replayed && (r.seed == nil || replayers.virtual), Hunt: r.hunter(replay, keep),
 		Run:      func(redrawn bool, seed uint64) fixcheck.Outcome { return run(r.similar(replay, redrawn, seed)) },
 		Control:  func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed)) },
 		Promised: fixcheck.Promised(r.Dir),

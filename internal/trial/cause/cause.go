@@ -71,10 +71,14 @@ func (c Cause) rows() (rows []Row) {
 	if len(c.Events) == 0 && c.Undecided == 0 {
 		return []Row{{needed, "nothing that was injected; it also happens without faults, delays and unusual settings"}}
 	}
+	replays, open := plural.Count(c.Replays, "replay"), ""
+	if len(c.Open) > 0 {
+		open = " (" + strings.Join(c.Open, ", ") + ")"
+	}
 	if len(c.Events) == 0 {
-		text := fmt.Sprintf("not found; %s did not rule out %d of %s", plural.Count(c.Replays, "replay"), c.Undecided, plural.Count(c.Injected, "injected event"))
-		if len(c.Open) > 0 {
-			text += " (" + strings.Join(c.Open, ", ") + ")"
+		text := fmt.Sprintf("not found; %s did not rule out %d of %s%s", replays, c.Undecided, plural.Count(c.Injected, "injected event"), open)
+		if len(c.Faults) > 0 {
+			text += ", so the finding lists the faults that remain"
 		}
 		return []Row{{unknown, text}}
 	}
@@ -86,7 +90,7 @@ func (c Cause) rows() (rows []Row) {
 		}
 	}
 	if more := len(c.Events) - len(rows) + c.Undecided; more > 0 {
-		rows = append(rows, Row{Text: fmt.Sprintf("and perhaps some of %s, which %s did not rule out", plural.Count(more, "other event"), plural.Count(c.Replays, "replay"))})
+		rows = append(rows, Row{Text: fmt.Sprintf("and perhaps some of %s, which %s did not rule out%s", plural.Count(more, "other event"), replays, open)})
 	}
 	return rows
 }

@@ -121,8 +121,8 @@ func TestReplaysComeBeforeEvidence(t *testing.T) {
 	}{
 		{Cause{Events: []Event{{Text: "a", Needed: true}, {Text: "b", Needed: true}}}, []Row{{needed, "a"}, {"", "b"}}},
 		{
-			Cause{Events: []Event{{Text: "a", Needed: true}, {Text: "b"}}, Undecided: 7, Replays: 80},
-			[]Row{{needed, "a"}, {likely, "b"}, {"", "and perhaps some of 7 other events, which 80 replays did not rule out"}},
+			Cause{Events: []Event{{Text: "a", Needed: true}, {Text: "b"}}, Undecided: 7, Replays: 80, Open: []string{"kill 7"}},
+			[]Row{{needed, "a"}, {likely, "b"}, {"", "and perhaps some of 7 other events, which 80 replays did not rule out (kill 7)"}},
 		},
 		{Cause{}, []Row{{needed, "nothing that was injected; it also happens without faults, delays and unusual settings"}}},
 		{

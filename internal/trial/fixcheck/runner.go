@@ -73,7 +73,7 @@ type Runner struct {
 	// Whole runs the failure's faults with a full load, if no similar run has checked one of Promised.
 	Whole    func(seed uint64) Outcome
 	Promised []string
-	// Shrunk means that the run which was found has not been replayed.
+	// Shrunk makes a check try the run that was found, too.
 	Shrunk bool
 	// Hunt, if not nil, hunts until done returns true, that many seeds have run, or no more may start.
 	Hunt func(ctx context.Context, seeds int, deadline time.Time, done func(Outcome) (stop bool)) error
