@@ -10,7 +10,9 @@ roles:
     init: {program: [/usr/lib/postgresql/15/bin/initdb, -D, "{{.Data}}/pg", -U, app, -A, trust, --no-sync]}
     files: {hba.conf: "host all all all trust\n"}
     program: [/usr/lib/postgresql/15/bin/postgres, -D, "{{.Data}}/pg", -h, "{{host .Listen}}", -p, "{{port .Listen}}",
-      "--hba_file={{.Data}}/hba.conf", --unix_socket_directories=, --dynamic_shared_memory_type=mmap]
+      "--hba_file={{.Data}}/hba.conf", --unix_socket_directories=, --dynamic_shared_memory_type=mmap,
+      # Otherwise the connections of replicas that have lost power use up max_connections.
+      --tcp_keepalives_idle=5, --tcp_keepalives_interval=1, --tcp_keepalives_count=5]
     ready:
       run: [/usr/lib/postgresql/15/bin/psql, "postgres://app@{{.Address}}/postgres", -1, -v, ON_ERROR_STOP=1, -f, "{{.Dir}}/schema.sql"]
       answer: ok
