@@ -113,7 +113,7 @@ func BenchmarkCycle(b *testing.B) {
 	hunt := c.hunt(planted.target)
 	shrink := c.run("shrink", c.latest())
 	confirm := c.run("run", "--replay", c.latest(), planted.at("right"))
-	if hunt.status != 1 || shrink.status != 1 || !strings.Contains(confirm.output, "PASS: the fix is confirmed") {
+	if hunt.status != 1 || shrink.status != 0 || !strings.Contains(confirm.output, "PASS: the fix is confirmed") {
 		b.Fatal(hunt.output, shrink.output, confirm.output)
 	}
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%.0f s", d.Seconds()) }
