@@ -263,6 +263,8 @@ const (
 	// Immediate requests block the whole program, because C code or a signal handler made them.
 	// They are the last of a turn.
 	Immediate
+	// Failed requests have got EIO at a breakpoint. They are only traced, and get no reply.
+	Failed
 )
 
 // A Request is a system call. It is followed by the memory of each pointer argument other than an

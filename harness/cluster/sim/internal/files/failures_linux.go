@@ -21,6 +21,14 @@ func (t *Table) doTraced(c *syscalls.Call) (uintptr, error) {
 	return value, err
 }
 
+// TraceFailure records a call that a fault has failed before it reached the disk.
+func (t *Table) TraceFailure(c *syscalls.Call) {
+	if trace := t.disk.config.Trace; trace.Traces() {
+		call, name := t.describeCall(c)
+		trace.Failed(call, t.disk.relative(name), trace.Caller())
+	}
+}
+
 // describeCall returns a noun for a call that can get a disk error, and the path of its file.
 func (t *Table) describeCall(c *syscalls.Call) (call, path string) {
 	switch c.Trap {
@@ -32,7 +40,11 @@ func (t *Table) describeCall(c *syscalls.Call) (call, path string) {
 		return "sync", t.Path(c.Int(0))
 	case unix.SYS_FALLOCATE, unix.SYS_FTRUNCATE:
 		return "resizing", t.Path(c.Int(0))
-	case unix.SYS_OPENAT, unix.SYS_MKDIRAT:
+	case unix.SYS_TRUNCATE:
+		return "resizing", c.String(0)
+	case unix.SYS_OPENAT:
+		return "opening", c.String(1)
+	case unix.SYS_MKDIRAT:
 		return "creation", c.String(1)
 	case unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2:
 		return "renaming", c.String(1)

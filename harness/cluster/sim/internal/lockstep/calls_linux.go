@@ -53,6 +53,9 @@ func (p *Process) executeRequests(alive bool) {
 			p.execute(c)
 			p.checkPosted(c)
 			p.recycle(c)
+		case c.request.Kind == protocol.Failed:
+			p.execute(c)
+			p.recycle(c)
 		case !alive:
 		case c.request.Kind == protocol.Immediate:
 			p.executeImmediate(c)
@@ -143,6 +146,9 @@ func (p *Process) execute(c *call) {
 	c.reply = protocol.Reply{Ticket: c.request.Ticket}
 	var escape syscalls.Escape
 	switch {
+	case c.request.Kind == protocol.Failed:
+		p.announceCaller(&c.request)
+		p.kernel.Files().TraceFailure(&system)
 	case !signature.Known:
 		escape = syscalls.Unsupported(system.Trap)
 	case system.Trap == protocol.Lookup:

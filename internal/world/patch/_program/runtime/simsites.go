@@ -265,6 +265,9 @@ func (c *simCall) doAtSite() int {
 	}
 	sites, fail := simEnterSites(kind, found[:most])
 	if fail {
+		mp := acquirem()
+		c.send(protocol.Failed, 0) // also without a trace, which must not change the run
+		releasem(mp)
 		return -ioError
 	}
 	result := c.do()
