@@ -44,6 +44,7 @@ func TestKnownFindings(t *testing.T) {
 		"the stale read":                {stale, []edit{staleAt(20)}, AsClaimed, Broken, nil},
 		"a stale read before any fault": {stale, []edit{staleAt(5)}, NotAsClaimed, Held, []string{"stale read"}},
 		"a guarantee":                   {"broken: read your writes after restart", []edit{promisesSessions, staleAt(20)}, AsClaimed, Broken, nil},
+		"unknown cause":                 {"stale read of unknown cause", []edit{staleAt(20)}, AsClaimed, Broken, nil},
 		"other faults":                  {"stale read after pause", []edit{staleAt(20)}, NotAsClaimed, NotChecked, []string{"stale read"}},
 	} {
 		run := serviceRun(func(time.Duration) bool { return true })

@@ -26,7 +26,7 @@ func TestCrashesAreGroupedBySignature(t *testing.T) {
 		crashed(2, anomaly.NoRestart, "node crashed after restart in main.load"),
 		crashed(3, anomaly.NodeCrashed, "node crashed in main.save"),
 		recorded(t, 4, "pause", violating(2*time.Second, anomaly.NoRecovery), nil))
-	want := []string{"node crashed in main.load", "node crashed in main.save", "no recovery after pause"}
+	want := []string{"node crashed in main.load", "node crashed in main.save", "no recovery of unknown cause"}
 	if got := xslices.Map(result.Findings, func(f Finding) string { return f.ID }); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -2,7 +2,7 @@
 //
 // A crash, a forbidden log line or an assertion is named by its function and message, as in "node crashed after restart
 // in main.load: unexpected EOF". Any other violation is named by the kinds of events that it needs, as in "stale read
-// after clock and partition".
+// after clock and partition", or else is a "stale read of unknown cause".
 package identity
 
 import (
@@ -21,6 +21,8 @@ type ID struct {
 	Anomaly string
 	// Needs are the kinds of events that precede the finding. If the ID has a signature, they only guide hunts.
 	Needs []Kind
+	// Unexplained means that events preceded the finding, but nothing shows which it needs.
+	Unexplained bool
 	// Function and Message are the signature. Either may be empty.
 	Function, Message string
 }
@@ -28,7 +30,7 @@ type ID struct {
 // Broken and a guarantee are the anomaly of a violation of that guarantee.
 const Broken = "broken: "
 
-const withoutFaults = " without faults"
+const withoutFaults, ofUnknownCause = " without faults", " of unknown cause"
 
 // HasSignature reports whether the ID has a function or a message.
 func (id ID) HasSignature() bool { return id.Function+id.Message != "" }
@@ -37,6 +39,8 @@ func (id ID) String() string {
 	text := id.Anomaly
 	if len(id.Needs) > 0 {
 		text += " after " + Join(id.Needs, " and ")
+	} else if id.Unexplained {
+		text += ofUnknownCause
 	} else if !id.HasSignature() {
 		text += withoutFaults
 	}
@@ -59,11 +63,12 @@ func Parse(text string) (id ID, err error) {
 	text, id.Function, _ = strings.Cut(text, " in ")
 	text, needs, hasNeeds := strings.Cut(text, " after ")
 	text, needsNone := strings.CutSuffix(text, withoutFaults)
+	text, id.Unexplained = strings.CutSuffix(text, ofUnknownCause)
 	id.Anomaly = text
 	if ofGuarantee {
 		id.Anomaly = Broken + text
 	}
-	if !hasNeeds && !needsNone && !id.HasSignature() {
+	if !hasNeeds && !needsNone && !id.Unexplained && !id.HasSignature() {
 		return id, errors.New(`copy the whole "finding" row of a failure; to accept every violation of one class, allow that anomaly instead`)
 	}
 	if !hasNeeds {
@@ -84,7 +89,7 @@ func Signature(text string) string {
 	if err != nil {
 		return text
 	}
-	id.Needs = nil
+	id.Needs, id.Unexplained = nil, false
 	return id.String()
 }
 

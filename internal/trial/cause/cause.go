@@ -77,9 +77,6 @@ func (c Cause) rows() (rows []Row) {
 	}
 	if len(c.Events) == 0 {
 		text := fmt.Sprintf("not found; %s did not rule out %d of %s%s", replays, c.Undecided, plural.Count(c.Injected, "injected event"), open)
-		if len(c.Faults) > 0 {
-			text += ", so the finding lists the faults that remain"
-		}
 		return []Row{{unknown, text}}
 	}
 	for _, e := range c.Events[:min(len(c.Events), maxEvents)] {

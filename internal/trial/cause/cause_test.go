@@ -172,7 +172,7 @@ func TestCrashIsExplainedByItsOwnFiles(t *testing.T) {
 func TestIdentityHasTheNeededKinds(t *testing.T) {
 	run := runWith(fault("latency", 100, 9500, "n2"), fault("powerloss", 500, 600, "n3"), fault("pause", 700, 800, "n3"), fault("clock", 9100, 9200, "n1"))
 	run.Dir, run.Manifest.Version = t.TempDir(), history.Version
-	if got := Identity(run, lostWrite); got != "lost commit after pause and powerloss" {
+	if got := Identity(run, lostWrite); got != "lost commit of unknown cause" {
 		t.Errorf("without replays: %s", got)
 	}
 	linked := *run
@@ -180,10 +180,24 @@ func TestIdentityHasTheNeededKinds(t *testing.T) {
 	if got := Identity(&linked, lostWrite); got != "lost commit after partition" {
 		t.Errorf("with a fault of the reader's node: %s", got)
 	}
+	linked.Events[0].Role = "api"
+	if got := Identity(&linked, lostWrite); got != "lost commit after api cut off" {
+		t.Errorf("with a fault of the reader's role: %s", got)
+	}
+	for want, events := range map[string][]history.Event{
+		"lost commit without faults":   nil,
+		"lost commit of unknown cause": append(fault("clock", 100, 200, "n1"), history.Event{Type: history.Restart, Time: 9900 * ms, Took: ms}),
+		"lost commit after restart":    append(fault("clock", 100, 200, "n1"), history.Event{Type: history.Restart, Time: 8900 * ms, Took: ms}),
+	} {
+		if got := Identity(&history.Run{Manifest: run.Manifest, Events: events}, lostWrite); got != want {
+			t.Errorf("without replays: got %q, want %q", got, want)
+		}
+	}
 	for want, c := range map[string]Cause{
-		"lost commit after powerloss": {Faults: []int{100, 500}},
-		"lost commit after pause":     {Faults: []int{500, 700}, Events: []Event{{Kind: "pause"}, {Kind: "powerloss"}}},
-		"lost commit without faults":  {},
+		"lost commit of unknown cause": {Faults: []int{700}, Undecided: 1},
+		"lost commit after powerloss":  {Faults: []int{100, 500}},
+		"lost commit after pause":      {Faults: []int{500, 700}, Events: []Event{{Kind: "pause"}, {Kind: "powerloss"}}},
+		"lost commit without faults":   {},
 	} {
 		c.Anomaly, c.Time = lostWrite.Anomaly, lostWrite.At()
 		err := c.Save(run.Dir)
