@@ -34,6 +34,8 @@ func OutcomeOf(result checker.Result, m history.Manifest, only anomaly.Name, err
 	for _, p := range result.PromisesFor(m.Claim) {
 		if p.Status == checker.NotChecked {
 			o.NotChecked = append(o.NotChecked, p.Name)
+		} else if p.Status == checker.Held {
+			o.Held = append(o.Held, p.Name)
 		}
 		switch {
 		case p.Required && p.Status == checker.Broken && only == "" && len(o.Failures) == 0:

@@ -179,6 +179,8 @@ type Check struct {
 	Interrupted bool
 	// Wider has the runs that followed similar ones which had all passed.
 	Wider Wider
+	// Held has the names of the promises that held in at least one run.
+	Held []string
 
 	planned int // the number of passes after which the check can end
 }

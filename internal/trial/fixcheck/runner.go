@@ -51,6 +51,8 @@ type Outcome struct {
 	Thin      string
 	// NotChecked has the names of all promises that it did not check, including those that it could not exercise.
 	NotChecked []string
+	// Held has the names of the promises that it checked, and that held.
+	Held []string
 	// Families are those of the faults that a seed of a hunt has injected.
 	Families []string
 	// Release disposes of the run's files. Keep is true for the first run of a check that fails.
@@ -189,12 +191,7 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 			thin++
 		}
 		unchecked = slices.DeleteFunc(unchecked, func(name string) bool { return !slices.Contains(o.NotChecked, name) })
-		check.Now.Add(len(o.Failures) > 0)
-		keep = len(o.Failures) > 0 && check.Failure == ""
-		if keep {
-			check.Failure = o.Failures[0].Anomaly
-		}
-		return keep
+		return check.add(&check.Now, o)
 	}, func() string { return "checking the fix: " + check.Progress() })
 	if check.Passed() && 2*thin > check.Now.Runs {
 		r.control(ctx, &check, before.Seed)

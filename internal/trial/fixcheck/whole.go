@@ -60,10 +60,9 @@ func WithFullLoad(dir string, run func(dir string) Outcome) Outcome {
 // never serves again passes those, because their few operations merely fail.
 func (r Runner) checkWhole(check *Check, seed uint64, promise string) {
 	o := r.Whole(max(seed, 1))
-	failed := len(o.Failures) > 0
+	failed := check.add(new(Tally), o) // A pass is not one of a similar run.
 	if failed {
 		check.Now.Add(true)
-		check.Failure = o.Failures[0].Anomaly
 	} else if err := cmp.Or(o.Err, o.Unchecked); err != nil {
 		check.Unchecked = fmt.Sprintf("no similar run checked %q, and in a run with the same faults and a full load, %v", promise, err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 const (
@@ -51,10 +52,11 @@ func (w Wider) String() string {
 	return strings.Join(parts, "; ")
 }
 
-// add counts a wider run, and reports whether it is the first to fail.
+// add counts a run, and reports whether it is the first to fail.
 func (c *Check) add(to *Tally, o Outcome) (first bool) {
 	if o.Decided() {
 		to.Add(len(o.Failures) > 0)
+		c.Held = xslices.Distinct(append(c.Held, o.Held...))
 	}
 	first = len(o.Failures) > 0 && c.Failure == ""
 	if first {

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
@@ -87,7 +88,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 	}
 	restarted := slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Type == history.Restart })
 	if s.Verdict == Pass && run.IsTrial() && !restarted && !scenario && s.Lost == "" && run.Manifest.Drivers != history.DrivenAlone {
-		s.NotTested = append(s.NotTested, "whether the data survives a restart of all nodes")
+		s.NotTested = append(s.NotTested, "whether "+claims.Durable)
 	}
 	s.AddSome("fault error", figures.Troubles)
 	if s.Verdict == Inconclusive || len(result.Caveats) > 0 {
@@ -123,6 +124,11 @@ func (s *Summary) Show(run *history.Run, v anomaly.Violation) {
 // Conclude replaces the verdict of a replay by that of the similar runs that followed it. Replayed is a clause
 // that says how the replay ended. Saved, if not empty, is the directory that a test replays.
 func (s *Summary) Conclude(check fixcheck.Check, replayed, saved string) {
+	if check.Failure == "" { // The summary is the replay's, and the other runs may have tested more.
+		for _, promise := range check.Held {
+			s.NotTested = slices.DeleteFunc(s.NotTested, func(gap string) bool { return gap == "whether "+promise })
+		}
+	}
 	switch {
 	case check.Passed():
 		s.Verdict, s.Reason, s.Rows = Pass, check.String(), nil
