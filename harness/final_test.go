@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -247,6 +248,34 @@ func TestSettlingGoesOnWhileItImproves(t *testing.T) {
 	recorded, result = runLate(t, workloads.Set{}, slowed(200), func(trial *harness.Trial) { trial.Target.Claim.Expect = []string{"stale read"} })
 	if hasLoss(result) || result.AsClaimed != checker.Undecided || !strings.Contains(result.Why(), "still catching up") {
 		t.Errorf("a backlog beyond the limit:\n%s", harness.Summary(recorded, result))
+	}
+}
+
+func TestFailedSeedOfAHuntSettlesBriefly(t *testing.T) {
+	const backlog = 40 * time.Second
+	for name, c := range map[string]struct {
+		hunted  bool
+		allowed []string
+		timeout time.Duration
+		cut     bool
+	}{
+		"a failed seed":              {hunted: true, cut: true},
+		"a failed run":               {},
+		"a seed that has not failed": {hunted: true, allowed: []string{"stale read"}},
+		"a timeout of the user's":    {hunted: true, timeout: 10 * time.Second},
+	} {
+		catchesUp := func(_ cluster.Node, written time.Duration) time.Duration { return backlog / lateLoad * written }
+		recorded, result := runLate(t, workloads.Register{}, catchesUp, func(trial *harness.Trial) {
+			caller.ArgsOf(trial).Temporary, trial.Target.Claim.Expect, trial.Timeouts.Settle = c.hunted, c.allowed, c.timeout
+		})
+		ended, failed := recorded.PhaseBegins(history.Done), result.AsClaimed == checker.NotAsClaimed
+		if (ended < backlog*2/3) != c.cut || failed != (c.allowed == nil) || hasLoss(result) {
+			t.Errorf("%s ended after %v:\n%s", name, ended, harness.Summary(recorded, result))
+		}
+	}
+	recorded, result := runLate(t, workloads.Register{}, dropsTheLastSecond, func(trial *harness.Trial) { caller.ArgsOf(trial).Temporary = true })
+	if !hasLoss(result) {
+		t.Errorf("a failed seed did not wait long enough to show a loss:\n%s", harness.Summary(recorded, result))
 	}
 }
 
