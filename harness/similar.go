@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/trial/gotest"
@@ -119,6 +120,7 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 		outcome.Release = func(keep bool) {
 			if keep {
 				brief = summary.Of(run, result)
+				brief.Next = summary.Row{Label: "next", Text: shellwords.Join([]string{"rashomon", "shrink", trial.Dir})}
 			} else {
 				gotest.RemoveRun(t, trial.Dir)
 			}

@@ -47,6 +47,7 @@ func TestCheckConfirmsTheFixOfASavedRun(t *testing.T) {
 	}{
 		{"fixed", often, 0, ""},
 		{"only the replay passes", often, 3, "it is not fixed (stale read): similar runs failed in 5 of 10 before, 1 of "},
+		{"the failing run can be traced", often, 3, "next rashomon shrink "},
 		{"too rare", `{"version": 1, "seed": 1, "replayed": {"failed": 1, "runs": 2}}`, 0, "not confirmed: similar runs failed in 1 of 2 before, 0 of 16 now"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -69,6 +69,11 @@ func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial ha
 			failing, err = []reports.Entry{{Run: run, Result: outcome.Result}}, reports.Write(outcome.Dir)
 		}
 	})
+	if len(failing) > 0 {
+		similar := trial
+		similar.Dir = failing[0].Run.Dir
+		c.traceFailure(command, similar, failing[0].Result, 0) // The check has already replayed many such runs.
+	}
 	if check.Failure != "" {
 		oneline.Fprintf(details(command), "\nstill fails    %s\nits run        %s\n", again.Command(c.Name), filepath.Join(trial.Dir, failingNeighbourDir))
 	}

@@ -242,8 +242,9 @@ func (o origin) actOnSavedFailure(t *testing.T, c checkout, shrunk string) {
 			t.Fatalf("no replay has missed the bug:\n%s", output)
 		}
 		c.edit(t, saved+"/trial.json", `"seed": \d+`, fmt.Sprint(`"seed": `, seed))
-		output = c.run(t, 1, "rm -f "+saved+"/neighbours.json "+saved+"/seed.json; "+test, "FAIL: .*saved failure")
+		output = c.run(t, 1, "rm -f "+saved+"/neighbours.json "+saved+"/seed.json rashomon-runs/*/cause.json; "+test, "FAIL: .*saved failure")
 	}
+	c.find(t, "rashomon-runs/*/cause.json", "none") // of the similar run that has failed
 
 	c.edit(t, "server/main.go", `rand.IntN\(4\) > 0`, "rand.IntN(4) >= 0")
 	c.run(t, 0, "rm -r testdata; cp -r "+shrunk+"/test/* .; "+test, confirmed)

@@ -194,6 +194,8 @@ func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, 
 	}
 	var brief summary.Summary
 	if result.Conformance() == checker.NotAsClaimed { // A similar run may not fail twice.
+		s.options.Shrink = 0
+		s.examine(ctx, result.Findings)
 		brief = c.summarize(ctx, result)
 	}
 	brief.Conclude(check, name+" did not recur", relative(run.Dir))
