@@ -21,6 +21,7 @@ type data struct {
 	// acknowledged has the updates of the ordinary load, in the order of their completion.
 	acknowledged []*account.Update
 	final        time.Duration // when the final reads began
+	noFailover   bool
 }
 
 var accountedModels = []string{
@@ -28,7 +29,7 @@ var accountedModels = []string{
 }
 
 func newData(run *history.Run, result checker.Result) *data {
-	d := &data{writers: map[*account.Object]map[int64]*account.Update{}, final: run.PhaseBegins(history.Final)}
+	d := &data{writers: map[*account.Object]map[int64]*account.Update{}, final: run.PhaseBegins(history.Final), noFailover: run.Manifest.NoFailover}
 	if !slices.Contains(accountedModels, result.Model) {
 		return d
 	}

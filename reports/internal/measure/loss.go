@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -26,6 +27,10 @@ type Loss struct {
 	Spans []Span
 	// At has the times at which the proven ones were acknowledged.
 	At []time.Duration
+	// Witness proves one of them, or is nil.
+	Witness *anomaly.Violation
+
+	inSpans int // how many of the first in At belong to the Spans
 }
 
 // Length returns how much time's worth of updates was lost.
@@ -164,6 +169,7 @@ func (l *ledger) assignSpan(to *Loss, updates []*account.Update) {
 	for _, u := range updates {
 		l.assign(to, u)
 	}
+	to.inSpans = len(to.At)
 	if len(updates) > 1 {
 		to.Spans = append(to.Spans, Span{From: updates[0].Complete, To: updates[len(updates)-1].Complete})
 	}
@@ -215,7 +221,9 @@ func suffix(updates []*account.Update, survived updateSet, missing func(*account
 func (l *ledger) assignFailover(f *Fault, room Span) {
 	onMajority := func(o *history.Operation) bool { return slices.Contains(f.Majority.Nodes, o.Server()) }
 	lostDuring := xslices.Filter(l.acknowledgedIn(f.Span), l.isLost)
-	majorityLost := 2*xslices.Count(lostDuring, func(u *account.Update) bool { return onMajority(u.Op) }) > len(lostDuring)
+	// The other side's compare-and-sets also miss the winner's updates, so the count alone does not show who lost.
+	ofMajority := xslices.Filter(l.acknowledgedIn(f.Span), func(u *account.Update) bool { return onMajority(u.Op) })
+	majorityLost := 2*xslices.Count(ofMajority, l.isLost) > len(lostDuring) && l.rolledBack(ofMajority, f.To)
 	loses := func(o *history.Operation) bool { return onMajority(o) == (majorityLost && f.parts != nil) }
 
 	failover := f.Majority.During[serving.Updates].Longest()
@@ -252,6 +260,11 @@ func (l *ledger) assignFailover(f *Fault, room Span) {
 	if !needed && len(own) > 0 && own[0].Complete >= f.To {
 		return
 	}
+	// Sides that wrote independently may have merged, even if every write of one was then overwritten.
+	independent := !needed || failedOver && l.noFailover
+	if independent && slices.ContainsFunc(own, l.isLost) && !l.rolledBack(own, f.To) {
+		return
+	}
 	unseen := slices.ContainsFunc(own, func(u *account.Update) bool {
 		return l.wiped[u] && (f.covers(u.Op) || missed[u] && u.Complete-own[0].Complete > maxLag)
 	})
@@ -261,6 +274,26 @@ func (l *ledger) assignFailover(f *Fault, room Span) {
 	case unseen: // the sides may have been merged before the wipe
 		f.Loss.Known = false
 	}
+}
+
+// rolledBack reports whether one of the updates gave way to an older state after a fault was healed, on its own
+// node or in the final reads. An update that has merely lost a conflict gives way to a later one.
+func (l *ledger) rolledBack(updates []*account.Update, healed time.Duration) bool {
+	among := xslices.Set(updates, func(u *account.Update) *account.Update { return u })
+	for _, read := range l.sampleReads(func(read *account.Read) bool { return read.Op.Invoke >= healed }) {
+		for _, u := range read.Lacks(history.Never).Updates {
+			if !among[u] || read.Op.Invoke < l.final && read.Op.Server() != u.Op.Server() {
+				continue
+			}
+			if read.Object.Shape != account.Register {
+				return true
+			}
+			if source, _ := read.Source(); source == nil || source.Complete < u.Invoke {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // untilRejoined cuts off the updates that follow a pause after the last proven loss, once the fault is healed.

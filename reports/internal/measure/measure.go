@@ -4,6 +4,7 @@ package measure
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -60,6 +61,12 @@ func Run(run *history.Run, result checker.Result) Figures {
 		f.Undecided = cmp.Or(f.Undecided, f.crossed(run, data), f.missingFailover(run, record))
 	}
 	figures.Phase.Loss = data.attributeLosses(figures.Faults, result)
+	ctx, cancel := context.WithTimeout(context.Background(), witnessTime)
+	defer cancel()
+	figures.Phase.Loss.Witness = data.witnessOf(ctx, figures.Phase.Loss, *run, result)
+	for i, f := range figures.Faults {
+		figures.Faults[i].Loss.Witness = data.witnessOf(ctx, f.Loss, *run, result)
+	}
 	next := history.Never
 	for i := len(figures.Faults) - 1; i >= 0; i-- {
 		f := &figures.Faults[i]
