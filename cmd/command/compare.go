@@ -2,7 +2,9 @@ package command
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -19,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -76,7 +79,7 @@ If a target cannot be run, the error is reported and the comparison continues. W
 	}
 	command.Flags().IntVar(&repeat, "repeat", 1, "number of trials per target, with consecutive seeds")
 	group(command.Flags(), loadFlags, "repeat")
-	command.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all tables, more violations and the fault schedule")
+	command.Flags().BoolVarP(&verbose, "verbose", "v", false, "print the claims, all tables, more violations, the fault schedule and each trial's progress")
 	group(command.Flags(), outputFlags, "verbose")
 	printsVerdict(command, "the comparison (the contents of comparison.json)")
 	return command
@@ -113,6 +116,19 @@ func buildCompared(command *cobra.Command, systems []compare.System) error {
 	return nil
 }
 
+// withoutProgress silences a system's trials in local processes. Other worlds report what they build or pull.
+func withoutProgress(system compare.System) compare.System {
+	newTrial := system.Trial
+	system.Trial = func(seed uint64) (harness.Trial, error) {
+		trial, err := newTrial(seed)
+		if err == nil && trial.World.Name() == process.World().Name() {
+			trial.Progress = nil
+		}
+		return trial, err
+	}
+	return system
+}
+
 func (f *trialFlags) compare(command *cobra.Command, described spec.Trial, names []string, repeat int, verbose bool) error {
 	if repeat < 1 || repeat > compare.MaxRepeat {
 		return badFlag("repeat", repeat, "must be between 1 and %d", compare.MaxRepeat)
@@ -123,6 +139,9 @@ func (f *trialFlags) compare(command *cobra.Command, described spec.Trial, names
 	}
 	if err := buildCompared(command, systems); err != nil {
 		return err
+	}
+	if !verbose {
+		systems = xslices.Map(systems, withoutProgress)
 	}
 	example, err := systems[0].Trial(described.Seed)
 	if err != nil {
@@ -149,7 +168,9 @@ func (f *trialFlags) compare(command *cobra.Command, described spec.Trial, names
 		result.Comparison.Text(out)
 		oneline.Fprintf(out, "\ndata           %s", filepath.Join(result.Dir, reports.ComparisonFile))
 	} else {
-		reports.ComparisonSummary(out, result.Comparison)
+		brief, unread := os.ReadFile(filepath.Join(result.Dir, cases.TextFile))
+		err = errors.Join(err, unread)
+		fmt.Fprint(out, string(brief))
 	}
 	oneline.Fprintf(out, "\nreproduce      %s\nreport         %s\n", again, result.Report)
 	return f.ci.conclude(command, err, result.Runs...)

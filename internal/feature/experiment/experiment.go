@@ -51,6 +51,8 @@ type Result struct {
 	Clocks []Outcome
 	// Shortened, if not empty, says which seeds the deadline has left out.
 	Shortened string
+	// Once means that each case was played once for each system.
+	Once bool
 }
 
 // Run runs every system with one seed before it takes the next, so that stopping early leaves them comparable. If ctx has a
@@ -67,6 +69,7 @@ func Run(ctx context.Context, systems []System, options Options) Result {
 		oneline.Fprintf(e.Progress, "every system gets %s\n", shared)
 	}
 	result := Result{Outcomes: e.outcomes, Shortened: e.runSeeds(ctx, shared)}
+	result.Once = len(e.outcomes[0]) == 1 && 0 < shared.cases.Count && shared.cases.Count <= shared.round
 	failed := slices.ContainsFunc(slices.Concat(e.outcomes...), Outcome.violated)
 	result.Clocks = make([]Outcome, len(systems))
 	if result.Shortened == "" && !(failed && e.StopAtFailure) {

@@ -28,6 +28,8 @@ const (
 const (
 	// decidingCases is the number of cases that come before all others when time is short.
 	decidingCases = 3
+	// simulatedRounds is how often the cases are played in virtual time, because failover times vary widely.
+	simulatedRounds = 3
 	// The ordinary faults after the cases last at least minMixed, and at most as long as in a single run.
 	minMixed = 3 * time.Second
 	// A long trial lowers the default rate to have about enoughOperations, but not below minRate.
@@ -44,6 +46,7 @@ type budget struct{ allSeeds, oneSeed time.Duration }
 type plan struct {
 	spec.Trial
 	cases cases.Timing // its Count is zero if the faults have no cases
+	round int          // the number of different cases
 }
 
 // TimingOf returns the timing that a trial sets.
@@ -103,6 +106,12 @@ func newPlan(systems []System, measurements []measurement, available budget) pla
 	// Clients need time to see what the system does after the failover.
 	observation := max(time.Second, 3*p.Timeout, time.Duration(float64(time.Second)*30/p.Rate))
 	p.cases, p.Duration = layOut(example, timings(slowest, observation), available)
+	l := newLayout(example, p.cases)
+	p.round = len(l.holds)
+	inRealTime := slices.ContainsFunc(measurements, func(m measurement) bool { return m.Checked() && !m.Run.Manifest.Virtual })
+	if !inRealTime && example.Duration == 0 {
+		p.repeatCases(l, available)
+	}
 	if p.cases.Count == 0 { // Nothing is known about the recovery from these faults.
 		p.Warmup, p.Recovery = max(p.Warmup, DefaultWarmup), max(p.Recovery, DefaultRecovery)
 	}
@@ -110,6 +119,14 @@ func newPlan(systems []System, measurements []measurement, available budget) pla
 	p.Warmup = max(p.Warmup, min(p.cases.Rest, DefaultWarmup))
 	p.Rate = min(p.Rate, max(minRate, math.Round(enoughOperations/p.Duration.Seconds()/50)*50))
 	return p
+}
+
+// repeatCases adds rounds of the cases, unless that would take more than half of the available time.
+func (p *plan) repeatCases(l layout, available budget) {
+	longer := p.Duration + (simulatedRounds-1)*l.length(len(l.holds))
+	if p.cases.Count == len(l.holds) && longer <= available.allSeeds/2 {
+		p.cases.Count, p.Duration = simulatedRounds*p.cases.Count, longer
+	}
 }
 
 // timings returns an ample, a tight and a least timing for the cases. Election timeouts are random, and a split vote doubles

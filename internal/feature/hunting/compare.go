@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/internal/feature/trials"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/trial/gotest"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
@@ -207,6 +208,9 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, outcome 
 	}
 	if slices.ContainsFunc(sides, func(s *side) bool { return worker.IsVirtual(s.trial.World) != worker.IsVirtual(sides[0].trial.World) }) {
 		summary += "only some systems ran in simulated time, so their latencies and throughput are not comparable\n"
+	}
+	if outcome.Once {
+		summary = cases.OneSample + "; -rashomon.seeds takes more.\n\n" + summary
 	}
 	if outcome.Shortened != "" {
 		summary += outcome.Shortened + "; raise go test's -timeout\n"

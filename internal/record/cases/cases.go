@@ -24,3 +24,9 @@ const (
 	// Measurement is a fault of the trial that measures a system before the comparison.
 	Measurement = "measurement"
 )
+
+// TextFile has the short result of a comparison, in its directory.
+const TextFile = "report.txt"
+
+// OneSample warns of a table whose cases were played once.
+const OneSample = "Each row is one sample, and failover times vary widely"

@@ -53,6 +53,8 @@ type Case struct {
 	LongestRecovery time.Duration `json:"longest_recovery_ns,omitempty"`
 
 	faults []measure.Fault // including the undecided ones
+
+	lostWrite, staleRead *witness // nil if there is none
 }
 
 // An Uptime is availability by time: how long at least one node of a group served reads, or writes.
@@ -133,12 +135,12 @@ func (s *System) measureRuns(runs []view.Cleaned) {
 		}
 		figures := measure.Run(run, entry.Unclean.Result)
 		if isClockCase(entry) {
-			s.addClockCase(figures)
+			s.addClockCase(figures, entry)
 			continue
 		}
 		figures.Phase.Role = wholePhase
 		for _, f := range append(figures.Faults, figures.Phase) {
-			s.addFault(f)
+			s.addFault(f, entry)
 		}
 		s.unclassified = s.unclassified || figures.Unclassified
 		s.addLags(figures.Lags)
@@ -180,14 +182,14 @@ func isClockCase(entry view.Cleaned) bool {
 }
 
 // addClockCase charges the run's one fault with all its losses, because a wrong timestamp stays after the clock is right.
-func (s *System) addClockCase(figures measure.Figures) {
+func (s *System) addClockCase(figures measure.Figures, entry view.Cleaned) {
 	for _, f := range figures.Faults {
 		f.Loss = figures.Phase.Loss
-		s.addFault(f)
+		s.addFault(f, entry)
 	}
 }
 
-func (s *System) addFault(f measure.Fault) {
+func (s *System) addFault(f measure.Fault, entry view.Cleaned) {
 	c := Case{Role: f.Role}
 	if c.key().single() {
 		c.Family = view.Clean(f.Event.Family, 20)
@@ -200,6 +202,7 @@ func (s *System) addFault(f measure.Fault) {
 		s.Cases = append(s.Cases, c)
 	}
 	s.Cases[i].faults = append(s.Cases[i].faults, f)
+	s.Cases[i].addWitnesses(f, entry)
 }
 
 func (c Case) decided() []measure.Fault {
@@ -277,6 +280,8 @@ type block struct {
 type blockRow struct {
 	system string
 	Case
+	// section is the position of the system on the page, and index that of the case in the system.
+	section, index int
 }
 
 func (r blockRow) label() string {
@@ -287,14 +292,14 @@ func (r blockRow) label() string {
 }
 
 func (c Comparison) blocks() (all []block) {
-	for _, s := range c.Systems {
-		for _, one := range s.Cases {
+	for section, s := range c.ran() {
+		for index, one := range s.Cases {
 			i := slices.IndexFunc(all, func(b block) bool { return b.caseKey == one.key() })
 			if i < 0 {
 				i = len(all)
 				all = append(all, block{caseKey: one.key()})
 			}
-			all[i].rows = append(all[i].rows, blockRow{s.Name, one})
+			all[i].rows = append(all[i].rows, blockRow{s.Name, one, section, index})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b block) int { return a.compare(b.caseKey) })

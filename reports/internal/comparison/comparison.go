@@ -122,13 +122,14 @@ type System struct {
 	P50During       Mean `json:"latency_seconds_p50_during"`
 	P99During       Mean `json:"latency_seconds_p99_during"`
 
-	calm, faulty measure.StaleCurve
-	unclassified bool            // as in measure.Figures
-	lags         service.Lags    // of the run with the greatest
-	stalls       []time.Duration // of the harness itself
-	clockNote    string          // on what an unrequested clock case found
-	timing       string
-	compared     int // the runs that count for the figures
+	calm, faulty         measure.StaleCurve
+	unclassified         bool            // as in measure.Figures
+	lags                 service.Lags    // of the run with the greatest
+	stalls               []time.Duration // of the harness itself
+	clockNote            string          // on what an unrequested clock case found
+	missing, clientDoubt []string        // the lines of NotTested about cases, and about the client
+	timing               string
+	compared             int // the runs that count for the figures
 
 	shown view.Cleaned // the run that a page shows: the first invalid one, else the first
 	worst view.Cleaned // the first run of the highest severity
@@ -196,6 +197,11 @@ func New(command string, all []Tried) Comparison {
 	return c
 }
 
+// ran returns the systems that have a run.
+func (c Comparison) ran() []System {
+	return xslices.Filter(c.Systems, func(s System) bool { return len(s.Runs) > 0 })
+}
+
 // served is what Systems are ordered by.
 func (s *System) served() Share {
 	if s.Minority.Of > 0 {
@@ -260,6 +266,7 @@ func newSystemOf(tried Tried, runs []view.Cleaned) System {
 	s.measureRecovery(results)
 	s.measureSpeed(results)
 	s.measureRuns(runs)
+	s.missing, s.clientDoubt = s.missingCases(compared), clientDoubt(compared)
 	s.NotTested = xslices.Distinct(append(s.NotTested, s.untested(compared)...))
 	s.compared = len(compared)
 	s.timing = describeTiming(compared)

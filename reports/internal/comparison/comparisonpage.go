@@ -6,15 +6,20 @@ import (
 	"strconv"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
-// Write makes report.html and comparison.json in a directory.
+// Write makes report.html, report.txt and comparison.json in a directory.
 // The page shows one run of each system, which it reads from the run's
 // directory, and links to the reports of all.
 func Write(dir string, c Comparison) error {
 	if err := history.WriteJSON(filepath.Join(dir, File), c); err != nil {
+		return err
+	}
+	if err := textfile.Replace(filepath.Join(dir, cases.TextFile), []byte(c.briefText()), 0o644); err != nil {
 		return err
 	}
 	path := filepath.Join(dir, history.ReportFile)
@@ -29,7 +34,7 @@ func Write(dir string, c Comparison) error {
 func NewPage(path string, c Comparison) (view.Page, error) {
 	overview := view.Comparison{
 		Banner: c.banner(), Sentences: c.sentences(), Grids: c.grids(), Facts: c.facts(), Times: c.timelines(), Stale: c.stalePlots(),
-		Setup: c.setup(), Lags: c.lagPlots(),
+		Warnings: c.warnings(), Samples: c.sampleNote(), Claims: c.claimsTable(), Lost: c.lostWrites(path), Lags: c.lagPlots(),
 		Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command,
 	}
 	listed := c.Schedules[:min(len(c.Schedules), maxSeeds)]
@@ -38,10 +43,7 @@ func NewPage(path string, c Comparison) (view.Page, error) {
 		overview.More = fmt.Sprintf("… and %s in %s.", view.Counted(more, "more seed"), File)
 	}
 	p := view.Page{Title: "Comparison", Policy: view.Policy, Style: view.Style, Comparison: &overview}
-	for _, of := range c.Systems {
-		if len(of.Runs) == 0 {
-			continue
-		}
+	for _, of := range c.ran() {
 		shown := of.shown
 		if from := shown.Unclean.Run; len(from.History.Operations) == 0 && from.Dir != "" {
 			run, err := history.ReadRun(from.Dir)

@@ -34,7 +34,7 @@ func (c Comparison) facts() []view.Fact {
 
 // shared returns each line once, with the names of its systems unless it applies to all.
 func (c Comparison) shared(linesOf func(System) []string) []string {
-	ran := xslices.Filter(c.Systems, func(s System) bool { return len(s.Runs) > 0 })
+	ran := c.ran()
 	const most = 10
 	return view.Lines(xslices.Distinct(xslices.FlatMap(ran, linesOf)), most, "… and %s in "+File, "more line", func(line string) string {
 		names := xslices.FilterMap(ran, func(s System) (string, bool) { return s.Name, slices.Contains(linesOf(s), line) })
@@ -67,12 +67,29 @@ func (s System) keptInWords() string {
 	return text
 }
 
-func (c Comparison) notes() []string {
-	notes := xslices.FilterMap(c.Systems, func(s System) (string, bool) { return s.clockNote, s.clockNote != "" })
-	notes = append(notes, xslices.FlatMap(c.Systems, System.leaderNote)...)
-	if slices.ContainsFunc(c.Systems, func(s System) bool { return s.unclassified }) {
-		notes = append(notes, "the workload does not say which of its operations only read, so they all count as writes")
+func (c Comparison) clockNotes() []string {
+	return xslices.FilterMap(c.Systems, func(s System) (string, bool) { return s.clockNote, s.clockNote != "" })
+}
+
+func (c Comparison) workloadNote() []string {
+	if !slices.ContainsFunc(c.Systems, func(s System) bool { return s.unclassified }) {
+		return nil
 	}
+	return []string{"the workload does not say which of its operations only read, so they all count as writes"}
+}
+
+func (c Comparison) scheduleNotes() []string {
+	return xslices.Map(xslices.Filter(c.Schedules, func(s Schedule) bool { return s.Differs > 0 }), Schedule.line)
+}
+
+func (c Comparison) notes() []string {
+	notes := c.clockNotes()
+	for _, s := range c.Systems {
+		if note, _ := s.leaderNote(); note != "" {
+			notes = append(notes, note)
+		}
+	}
+	notes = append(notes, c.workloadNote()...)
 	all := xslices.FlatMap(c.Systems, func(s System) []Case { return s.Cases })
 	if slices.ContainsFunc(all, func(one Case) bool { return one.Lost.Possible > one.Lost.Certain }) {
 		notes = append(notes, "lost writes range from those proven lost to all that were discarded with them")
@@ -80,16 +97,11 @@ func (c Comparison) notes() []string {
 	if slices.ContainsFunc(all, func(one Case) bool { return one.Decided > 1 }) {
 		notes = append(notes, "figures are means per fault or run, except for the longest outage and recovery")
 	}
-	for _, s := range c.Schedules {
-		if s.Differs > 0 {
-			notes = append(notes, s.line())
-		}
-	}
-	return notes
+	return append(notes, c.scheduleNotes()...)
 }
 
-// leaderNote explains why the system's rows say "a node", if they do.
-func (s System) leaderNote() []string {
+// leaderNote explains why the system's rows say "a node", if they do. Doubtful means that the faults may have missed a leader.
+func (s System) leaderNote() (note string, doubtful bool) {
 	const nameTheLeader = "; name it with System.Leader, or leader in a target file"
 	var faults []measure.Fault
 	for _, c := range s.Cases {
@@ -98,21 +110,21 @@ func (s System) leaderNote() []string {
 		}
 	}
 	if len(faults) == 0 {
-		return nil
+		return "", false
 	}
 	if slices.ContainsFunc(s.Cases, func(c Case) bool { return !c.NoLeader && (c.Role == cases.Leader || c.Role == cases.Follower) }) {
-		return []string{"the leader of " + s.Name + " was not found before " + view.Counted(len(faults), "fault") + nameTheLeader}
+		return "the leader of " + s.Name + " was not found before " + view.Counted(len(faults), "fault") + nameTheLeader, true
 	}
-	doubtful := slices.ContainsFunc(faults, func(f measure.Fault) bool {
+	doubtful = slices.ContainsFunc(faults, func(f measure.Fault) bool {
 		writes := f.Majority.During[serving.Updates]
 		course, _ := courseOf(writes)
 		hiccups := (course == irregular || course == interrupted) && writes.Up() >= writes.Observed()*9/10
 		return f.Undecided != "" || course != always && !hiccups
 	})
 	if doubtful && !s.shown.Run.Manifest.NoFailover {
-		return []string{"the leader of " + s.Name + " is unknown, so nodes were hit in turn" + nameTheLeader}
+		return "the leader of " + s.Name + " is unknown, so nodes were hit in turn" + nameTheLeader, true
 	}
-	return []string{s.Name + " has no leader, so nodes were hit in turn"}
+	return s.Name + " has no leader, so nodes were hit in turn", false
 }
 
 // timing has one line, unless the systems ran with different timing.
@@ -183,7 +195,7 @@ var decidingCases = []caseKey{
 
 // untested lists what the runs left out.
 func (s System) untested(runs []view.Cleaned) []string {
-	lines := append(s.missingCases(runs), s.missingClockCase(runs)...)
+	lines := slices.Concat(s.missing, s.missingClockCase(runs))
 	promises := xslices.FlatMap(runs, func(e view.Cleaned) []checker.Promise { return e.Result.Promises })
 	caveats := counts.Caveats(xslices.FlatMap(runs, func(e view.Cleaned) []counts.Caveat { return e.Result.Caveats }))
 	caveats = slices.DeleteFunc(caveats, func(c counts.Caveat) bool { // promises get lines of their own
@@ -192,9 +204,7 @@ func (s System) untested(runs []view.Cleaned) []string {
 	if len(caveats) > 0 {
 		lines = append(lines, caveats.String())
 	}
-	if client := xslices.Find(promises, func(p checker.Promise) bool { return p.Name == claims.TrueAnswers }); client.Detail != "" {
-		lines = append(lines, "possibly some nodes, because "+strings.TrimSuffix(client.Detail, "."))
-	}
+	lines = append(lines, s.clientDoubt...)
 	done := xslices.Set(xslices.Filter(promises, func(p checker.Promise) bool { return p.Status != checker.NotChecked }),
 		func(p checker.Promise) string { return p.Name })
 	for _, p := range promises {
@@ -204,6 +214,15 @@ func (s System) untested(runs []view.Cleaned) []string {
 		}
 	}
 	return lines
+}
+
+// clientDoubt has a line if the client may not have reached every node.
+func clientDoubt(runs []view.Cleaned) []string {
+	promises := xslices.FlatMap(runs, func(e view.Cleaned) []checker.Promise { return e.Result.Promises })
+	if client := xslices.Find(promises, func(p checker.Promise) bool { return p.Name == claims.TrueAnswers }); client.Detail != "" {
+		return []string{"possibly some nodes, because " + strings.TrimSuffix(client.Detail, ".")}
+	}
+	return nil
 }
 
 // missingCases has a line for each reason for which cases did not happen.

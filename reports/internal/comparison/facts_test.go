@@ -10,7 +10,7 @@ import (
 
 func TestOneFailedSearchDoesNotMakeASystemLeaderless(t *testing.T) {
 	s := System{Name: "etcd", Cases: []Case{{Role: cases.Leader}, {Role: cases.Follower, NoLeader: true, faults: make([]measure.Fault, 1)}}}
-	if note := strings.Join(s.leaderNote(), "\n"); !strings.HasPrefix(note, "the leader of etcd was not found before 1 fault;") {
+	if note := strings.Join(Comparison{Systems: []System{s}}.notes(), "\n"); !strings.HasPrefix(note, "the leader of etcd was not found before 1 fault;") {
 		t.Errorf("got %q", note)
 	}
 }

@@ -50,7 +50,11 @@ func (r blockRow) gridRow() view.GridRow {
 	} else {
 		row.Cells = []view.Cell{r.Reads.inPercent(), r.Writes.inPercent()}
 	}
-	row.Cells = append(row.Cells, r.Reads.outage(), r.Writes.outage(), r.loss())
+	loss := r.loss()
+	if r.Lost.Possible > 0 {
+		loss.Anchor = r.lossAnchor()
+	}
+	row.Cells = append(row.Cells, r.Reads.outage(), r.Writes.outage(), loss)
 	stopped := xslices.Distinct(xslices.FlatMap(r.decided(), func(f measure.Fault) []string { return f.Stopped }))
 	if len(stopped) > 0 {
 		row.Notes = append(row.Notes, view.Foremost(view.CleanAll(stopped), ", ")+" stopped serving while other nodes on the same side went on")

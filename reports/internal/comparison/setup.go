@@ -1,6 +1,7 @@
 package comparison
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,12 +16,7 @@ import (
 
 // setup returns what a reader must know before the figures: what each system was, and whether the machine kept up.
 func (c Comparison) setup() []view.Fact {
-	ran := xslices.Filter(c.Systems, func(s System) bool { return len(s.Runs) > 0 })
-	sizes := xslices.Distinct(xslices.Map(ran, func(s System) int { return s.Nodes }))
-	var warnings []string
-	if len(sizes) > 1 {
-		warnings = append(warnings, "the clusters differ in size; --nodes gives them the same")
-	}
+	ran, warnings := c.ran(), c.sizeWarning()
 	for _, s := range ran {
 		if len(s.stalls) > 0 {
 			warnings = append(warnings, fmt.Sprintf("the machine was overloaded while %s ran (%s of up to %s), so its outages and lag may be too long",
@@ -33,7 +29,29 @@ func (c Comparison) setup() []view.Fact {
 	}, func(f view.Fact) bool { return len(f.Lines) > 0 })
 }
 
+func (c Comparison) sizeWarning() []string {
+	if sizes := xslices.Distinct(xslices.Map(c.ran(), func(s System) int { return s.Nodes })); len(sizes) > 1 {
+		return []string{"the clusters differ in size; --nodes gives them the same"}
+	}
+	return nil
+}
+
+// claimsTable says what each system was, and what it promised.
+func (c Comparison) claimsTable() view.Table {
+	list := func(names []string) string { return cmp.Or(strings.Join(names, ", "), view.Unmeasured) }
+	table := view.Table{Header: []string{"system", "cluster", "CAP", "promises", "allows"}}
+	for _, s := range c.ran() {
+		promises, allows := view.ClaimParts(s.shown)
+		table.Rows = append(table.Rows, []string{s.Name, s.cluster(), cmp.Or(s.Claim.CAP, view.Unmeasured), list(promises), list(allows)})
+	}
+	return table
+}
+
 func (s System) description() string {
+	return s.Name + ": " + s.cluster() + "; claims " + view.Claim(s.shown)
+}
+
+func (s System) cluster() string {
 	var parts []string
 	if s.Nodes > 0 {
 		parts = append(parts, view.Counted(s.Nodes, "node"))
@@ -48,7 +66,7 @@ func (s System) description() string {
 	if len(s.lags) > 0 && s.Lag == 0 {
 		lag = "no lag"
 	}
-	return s.Name + ": " + strings.Join(append(xslices.Distinct(parts), lag), ", ") + "; claims " + view.Claim(s.shown)
+	return strings.Join(append(xslices.Distinct(parts), lag), ", ")
 }
 
 func (s *System) addStalls(events []history.Event) {

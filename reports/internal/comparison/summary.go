@@ -9,12 +9,16 @@ import (
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
-// writeScreen writes the verdicts, the main tables, and what was and was not tested.
-func (c Comparison) writeScreen(w io.Writer) {
+func (c Comparison) writeSentences(w io.Writer) {
 	for _, s := range c.sentences() {
 		view.WriteWrapped(w, "", 2, s.Status+": "+s.Name+" "+s.Reason)
 	}
 	fmt.Fprintln(w)
+}
+
+// writeScreen writes the verdicts, the main tables, and what was and was not tested.
+func (c Comparison) writeScreen(w io.Writer) {
+	c.writeSentences(w)
 	for _, fact := range c.setup() {
 		fact.WriteText(w)
 	}
@@ -26,6 +30,10 @@ func (c Comparison) writeScreen(w io.Writer) {
 	for _, fact := range c.facts() {
 		fact.WriteText(w)
 	}
+	c.writeUntried(w)
+}
+
+func (c Comparison) writeUntried(w io.Writer) {
 	for _, line := range c.untried() {
 		view.WriteWrapped(w, "", 2, line)
 	}
@@ -34,6 +42,11 @@ func (c Comparison) writeScreen(w io.Writer) {
 // Summary writes the short form of the comparison.
 func (c Comparison) Summary(w io.Writer) {
 	c.writeScreen(w)
+	c.writeFailures(w)
+}
+
+// writeFailures writes one violation of each system that broke its claim.
+func (c Comparison) writeFailures(w io.Writer) {
 	for _, system := range c.Systems {
 		if system.verdict() != checker.NotAsClaimed {
 			continue

@@ -233,16 +233,29 @@ func Rows(e Cleaned) [][]string {
 // no side of CAP.
 func Claim(e Cleaned) string {
 	promise := strings.TrimPrefix(strings.Join(promised(e), ", "), "claims ")
-	if promise == "" {
-		promise = cmp.Or(modelPromise(e.Result), "linearizable")
-		if e.Result.Transactions != nil {
-			promise = history.StrictSerializable
-		}
-	}
+	promise = cmp.Or(promise, defaultPromise(e.Result))
 	if side := e.Run.Manifest.Claim.CAP; side != "" {
 		return side + ", " + promise
 	}
 	return promise
+}
+
+// ClaimParts returns what a claim promises, and the anomalies that it allows by name.
+func ClaimParts(e Cleaned) (promises, allows []string) {
+	claim := Admission(e)
+	if claim.Linearizable() {
+		promises = []string{defaultPromise(e.Result)}
+	}
+	forbidden := xslices.Map(claim.Forbid, func(name string) string { return "no " + name })
+	return xslices.Distinct(slices.Concat(promises, e.Result.Judged(claim.Guarantees), forbidden)), slices.Concat(claim.Expect, claim.Allow)
+}
+
+// defaultPromise is what an empty claim means.
+func defaultPromise(result checker.Result) string {
+	if result.Transactions != nil {
+		return history.StrictSerializable
+	}
+	return cmp.Or(modelPromise(result), "linearizable")
 }
 
 // modelPromise is what the result's model checks instead of linearizability, or "".

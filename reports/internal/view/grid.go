@@ -33,8 +33,8 @@ type GridRow struct {
 	Notes []string
 }
 
-// A Cell is a text, and the class that colors it on a page.
-type Cell struct{ Text, Mood string }
+// A Cell is a text, and for a page the class that colors it and the ID of the element to which it links.
+type Cell struct{ Text, Mood, Anchor string }
 
 // A Fact is a few lines of prose with a label.
 type Fact struct {

@@ -187,7 +187,10 @@ type Comparison struct {
 	Grids       []Grid
 	Facts       []Fact
 	Times       []Aligned
-	Setup       []Fact
+	Warnings    []string
+	Samples     string
+	Claims      Table
+	Lost        []Proof
 	Lags, Stale []Plot
 	Tables      []Table
 	Hint        string
@@ -195,6 +198,12 @@ type Comparison struct {
 	Schedules   []Schedule
 	More        string
 	Command     string
+}
+
+// A Proof shows a lost write of one case, and links to the report of its run.
+type Proof struct {
+	Anchor, Title, Report string
+	Violations            []Violation
 }
 
 // A Sentence describes one system of a comparison. Its Reason continues the Name.

@@ -1,0 +1,49 @@
+package comparison
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestBriefTextAndPageShowWitnesses(t *testing.T) {
+	s := scripts["split brain"]
+	s.failure = refuses
+	entry, _ := s.try(t)
+	c := compare(entry)
+	text := c.briefText()
+	for _, want := range []string{
+		`^PASS: store served`, `\nleader cut off\n  store .*\nEach row is one sample`,
+		`A stale read in store.*\n(  p\d+ on n\d +write.*\n){1,2}  p\d+ on n\d +read`,
+		`A lost write in store \(leader cut off\).*\n(  p.*\n)?  p\d+ on n1 +write.*\n  p\d+ on n\d +read`,
+	} {
+		if !regexp.MustCompile(want).MatchString(text) {
+			t.Errorf("no match for %s in:\n%s", want, text)
+		}
+	}
+	if twice := compare(entry, entry).briefText(); !strings.Contains(twice, "Each row rests on 2 faults.") {
+		t.Errorf("two runs give:\n%s", twice)
+	}
+
+	page, err := NewPage("report.html", c)
+	var html strings.Builder
+	if err == nil {
+		err = page.Render(&html)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	order := `(?s)class="sentences".*id="times".*<td class="bad"><a href="#lost-0-0">.*id="claims".*<td>stale read, lost commit</td>.*id="lost-0-0">store, leader cut off`
+	if !regexp.MustCompile(order).MatchString(html.String()) {
+		t.Errorf("the page does not match %s", order)
+	}
+}
+
+func TestBriefTextOfACorrectSystem(t *testing.T) {
+	s := script{writesFrom: failover, readsFrom: failover, anonymous: true, failure: refuses}
+	entry, _ := s.try(t)
+	text := compare(entry).briefText()
+	if strings.Contains(text, "A stale read") || strings.Contains(text, "A lost write") || !strings.Contains(text, "warning     the leader of store is unknown") {
+		t.Errorf("want no witness, and a warning about the leader:\n%s", text)
+	}
+}

@@ -1,0 +1,72 @@
+package comparison
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/reports/internal/measure"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
+)
+
+// A witness is a violation that a case caused in one run.
+type witness struct {
+	anomaly.Violation
+	run view.Cleaned
+}
+
+// addWitnesses keeps the first lost write and the first stale read of the case's decided faults.
+func (c *Case) addWitnesses(f measure.Fault, run view.Cleaned) {
+	if f.Undecided != "" {
+		return
+	}
+	if c.lostWrite == nil && f.Loss.Witness != nil {
+		c.lostWrite = &witness{*f.Loss.Witness, run}
+	}
+	for _, v := range run.Unclean.Result.Violations {
+		during := f.Contains(v.At()) || c.Role == wholePhase
+		if c.staleRead == nil && v.Anomaly == anomaly.StaleRead && during {
+			c.staleRead = &witness{v, run}
+		}
+	}
+}
+
+// clearest returns the row with the simplest witness, and among equals that of the most important case.
+func (c Comparison) clearest(of func(Case) *witness) (row blockRow, found bool) {
+	rows := xslices.FlatMap(c.blocks(), func(b block) []blockRow { return b.rows })
+	rows = xslices.Filter(rows, func(r blockRow) bool { return of(r.Case) != nil })
+	if len(rows) == 0 {
+		return row, false
+	}
+	size := func(r blockRow) int { return max(len(of(r.Case).Witness), witnessLines) }
+	return slices.MinFunc(rows, func(a, b blockRow) int { return cmp.Compare(size(a), size(b)) }), true
+}
+
+// lossAnchor names the part of the page that proves the row's lost writes. Without a witness of its own, as for
+// a counter, that is the system's list of violations.
+func (r blockRow) lossAnchor() string {
+	if r.lostWrite == nil {
+		return fmt.Sprint(r.section)
+	}
+	return fmt.Sprintf("lost-%d-%d", r.section, r.index)
+}
+
+// lostWrites returns a witness for each cell of lost writes, with links that are relative to path.
+func (c Comparison) lostWrites(path string) (all []view.Proof) {
+	for _, b := range c.blocks() {
+		for _, r := range b.rows {
+			if r.lostWrite == nil {
+				continue
+			}
+			entry := r.lostWrite.run
+			entry.Unclean.Result.Violations = []anomaly.Violation{r.lostWrite.Violation}
+			all = append(all, view.Proof{
+				Anchor: r.lossAnchor(), Title: r.system + ", " + b.title(), Report: view.Link(path, entry.Unclean.Run.Dir),
+				Violations: view.NewSystem(entry, 1).Violations,
+			})
+		}
+	}
+	return all
+}
