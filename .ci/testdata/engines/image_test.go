@@ -1,4 +1,4 @@
-// These tests are compiled with the README's, and use its etcd function and client.
+// These tests are compiled with the README's, examples/containers/etcd_test.go, and use its client.
 package store_test
 
 import (
@@ -50,8 +50,7 @@ func fixture(t *testing.T, tag, script string, changes ...string) string {
 // runAfter runs a short trial of one etcd node, which starts only if a shell script succeeds.
 func runAfter(t *testing.T, image, faults, script string, options ...testcontainers.ContainerCustomizer) {
 	const serve = "\nexec etcd --log-level error --data-dir /data/db/etcd --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://n1:2379"
-	system := etcd("etcd")
-	system.Nodes, system.NoFailover, system.Faults, system.Duration = 1, true, faults, 4*time.Second
+	system := rashomontest.System{Name: "etcd", Dial: dialEtcd, Nodes: 1, NoFailover: true, Faults: faults, Duration: 4 * time.Second}
 	system.Containers = containers.Nodes(func(rashomontest.Node) []testcontainers.ContainerCustomizer {
 		return append([]testcontainers.ContainerCustomizer{
 			testcontainers.WithImage(image), testcontainers.WithExposedPorts("2379/tcp"), testcontainers.WithCmd("sh", "-exc", script+serve),

@@ -10,32 +10,9 @@ import (
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
-	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 
 	"github.com/rashomon-io/rashomon/rashomontest"
 )
-
-type etcdClient struct{ *clientv3.Client }
-
-func dialEtcd(_ context.Context, address string) (rashomontest.Client, error) {
-	client, err := clientv3.New(clientv3.Config{Endpoints: []string{address}, Logger: zap.NewNop()})
-	return etcdClient{client}, err
-}
-
-func (c etcdClient) Read(ctx context.Context, key string) (value int64, found bool, err error) {
-	reply, err := c.Get(ctx, key)
-	if err != nil || len(reply.Kvs) == 0 {
-		return 0, false, err
-	}
-	value, err = strconv.ParseInt(string(reply.Kvs[0].Value), 10, 64)
-	return value, true, err
-}
-
-func (c etcdClient) Write(ctx context.Context, key string, value int64) error {
-	_, err := c.Put(ctx, key, strconv.FormatInt(value, 10))
-	return err
-}
 
 // An ldapClient stores a key as one entry for each node that wrote it, and reads the entry with the latest timestamp.
 // With a single entry, a race in OpenLDAP (ITS#10358) makes replicas diverge; see README.md.
