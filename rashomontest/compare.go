@@ -24,6 +24,11 @@ import (
 // systems that have none. Systems with the same name are numbered by their position.
 //
 // With -rashomon.seeds or -rashomon.for, Compare runs up to 100 seeds, and the table has confidence intervals.
+//
+// For example, this compares a linearizable system with one that promises less:
+//
+//	gossip.Guarantees = []string{"last writer wins", "converges"}
+//	rashomontest.Compare(t, quorum, gossip)
 func Compare(t testing.TB, systems ...System) {
 	t.Helper()
 	systems, err := aligned(systems)

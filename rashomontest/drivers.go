@@ -20,6 +20,13 @@ import (
 
 // Drivers are a test that a system already has, such as an importer and a final count. They replace the client, or run
 // beside it. Both functions must return when their context ends.
+//
+// For example, an importer notes each acknowledged record in the run's Dir, and the check looks for those records:
+//
+//	system.Drivers = rashomontest.Drivers{
+//		Load:  func(ctx context.Context, r rashomontest.DriverRun) error { return importRecords(ctx, r.Address, r.Dir) },
+//		Check: func(ctx context.Context, r rashomontest.DriverRun) error { return findRecords(ctx, r.Address, r.Dir) },
+//	}
 type Drivers struct {
 	// Load is tried without faults, repeated during them, and afterwards until it succeeds. During the faults, its error
 	// means that it may have done any part of its work.

@@ -24,6 +24,14 @@ import (
 // In the simulation, Play runs the function for 10 seeds, and otherwise once. Each run has a process of its own, so the
 // function cannot pass results to the rest of the test. It must return within System.Duration, by default five minutes.
 // If the system names a Workload, that runs beside the steps. It must not have Faults.
+//
+// For example, this fails if a node that is cut off answers with stale data:
+//
+//	rashomontest.Play(t, store, func(s *rashomontest.Scenario) {
+//		s.Cut("n3")
+//		s.Await("a write", func() error { return s.Write("n1", "x", 1) })
+//		s.Read("n3", "x") // may fail, but must not miss the write
+//	})
 func Play(t testing.TB, system System, steps func(*Scenario)) {
 	t.Helper()
 	if savedRun != "" {

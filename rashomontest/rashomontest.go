@@ -12,6 +12,14 @@ import (
 // path of the report, also after a pass.
 //
 // An inconclusive trial, such as one in which no write succeeded, fails the test too.
+//
+// For example, with a [System] named store:
+//
+//	func TestPartitions(t *testing.T) {
+//		system := store
+//		system.Nodes, system.Faults = 3, "partition"
+//		rashomontest.Run(t, system)
+//	}
 func Run(t testing.TB, system System) {
 	t.Helper()
 	if savedRun != "" {
@@ -26,6 +34,10 @@ func Run(t testing.TB, system System) {
 // nodes, and the workload among those that the client supports. It saves the runs that fail, with their reports.
 //
 // For more control, pass [System.Trial] to [github.com/rashomon-io/rashomon/harness/hunt.Check].
+//
+// For example, with a [System] named store, "go test -rashomon.seeds 500" runs 500 trials of this test:
+//
+//	func TestStore(t *testing.T) { rashomontest.Hunt(t, store) }
 func Hunt(t testing.TB, system System) {
 	t.Helper()
 	if savedRun != "" {

@@ -16,6 +16,13 @@ import (
 
 // A Role is one kind of node, such as the servers of a service or the database behind them. Roles start in their
 // order, each when the one before is ready, and their nodes are numbered in that order.
+//
+// For example, these are three servers over one database, which apiArgs finds with [Node.PeersOf]:
+//
+//	system.Roles = []rashomontest.Role{
+//		{Name: "db", Nodes: 1, Dependency: true, Command: "redis-server", Args: redisArgs},
+//		{Name: "api", Nodes: 3, Serves: true, Package: "../cmd/api", Args: apiArgs},
+//	}
 type Role struct {
 	// Name is a lower-case word such as "api".
 	Name string
