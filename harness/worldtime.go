@@ -21,7 +21,6 @@ func (r *run) inWorldTime(ctx context.Context, do func(context.Context)) error {
 	}
 	defer r.progress.start()()
 	warmCaches()
-	r.inspection.SetSecrets(r.secrets)
 	return virtual.Live(inspect.Carry(ctx, r.inspection), r.Seed, r.Dir, func(inner context.Context, dir string, aside func(func())) {
 		r.files = dir
 		r.aside = func(f func(context.Context)) { aside(func() { f(ctx) }) }

@@ -21,7 +21,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/logtimes"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
-	"github.com/rashomon-io/rashomon/internal/world/inspect/keylife"
 )
 
 var (
@@ -169,24 +168,11 @@ func measureReport(b *testing.B, c *failedrun.Case, effects []moment, function s
 	byWitness = within(effects, append(witness, history.Interval{From: c.At(), To: c.At()}))
 	reportHit(b, "witness", byWitness)
 
-	trace, err := inspect.ReadTrace(c.Run.Dir)
-	if err != nil {
-		b.Fatal(err)
-	}
-	var rows []moment
 	var calls []string // in the order in which the guide says to read them
 	found, _ := cause.Read(c.Run.Dir).Find(c.Violation)
 	for _, e := range found.Events {
 		calls = append(calls, e.Calls...)
 	}
-	if trace.Life != nil {
-		notable := xslices.Filter(trace.Life.Rows, func(r keylife.Row) bool { return r.Notable })
-		for _, r := range slices.Concat(notable, trace.Life.Rows) {
-			calls = append(calls, r.Frames...)
-			rows = append(rows, xslices.Map(r.Nodes, func(node string) moment { return moment{node, r.Time} })...)
-		}
-	}
-	reportHit(b, "life", among(effects, rows))
 	b.ReportMetric(rank(xslices.Distinct(xslices.Map(calls, shortName)), function), "report-rank")
 	return byWitness
 }

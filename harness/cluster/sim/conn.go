@@ -124,7 +124,6 @@ func (c *conn) take(p []byte) (n int, next moment, err error) {
 		}
 		part, _ := c.text.Read(p[n:min(len(p), n+first.size)])
 		n += part
-		c.trace.Receive(first.message, part)
 		if first.size -= part; first.size > 0 {
 			break
 		}

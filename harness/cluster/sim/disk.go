@@ -44,8 +44,6 @@ type disk struct {
 	committedNames int64
 	// unsyncedNames describes the last changes of names, as far as they are not durable.
 	unsyncedNames []string
-	// tracedNames has all names that files have had, in order, because a trace must not range over a map.
-	tracedNames []string
 
 	// evidence holds the evidence files, and is never harmed; see cluster.EvidenceSuffix. It is
 	// nil in that disk itself.
@@ -290,13 +288,11 @@ func (m *mounted) Open(name string, flags int) (cluster.File, error) {
 		found = m.disk.newContent(new(memory))
 		m.disk.changedName(name + ": created")
 		m.disk.files[name] = found
-		m.disk.noteName(name)
 	case flags&os.O_TRUNC != 0:
 		if err := m.disk.refuse("truncate", name, cluster.WriteErrors); err != nil {
 			return nil, err
 		}
 		m.disk.fault.Truncate(found.Content, 0)
-		m.disk.followed(name, found).Truncated(0)
 	}
 	return &file{mounted: m, name: name, content: found, appends: flags&os.O_APPEND != 0}, nil
 }
@@ -324,17 +320,11 @@ func (m *mounted) Rename(from, to string) error {
 	if cluster.IsEvidence(from) || cluster.IsEvidence(to) {
 		return &os.LinkError{Op: "rename", Old: from, New: to, Err: syscall.EXDEV}
 	}
-	return m.change("rename", from, "renamed to "+to, func(found *content) {
-		m.disk.noteName(to)
-		m.disk.followed(to, found).Renamed()
-		m.disk.followed(to, m.disk.files[to]).Replaced()
-		m.disk.files[to] = found
-	})
+	return m.change("rename", from, "renamed to "+to, func(found *content) { m.disk.files[to] = found })
 }
 
 func (m *mounted) Remove(name string) error {
-	m = m.holder(name)
-	return m.change("remove", name, "removed", func(found *content) { m.disk.followed(name, found).Removed() })
+	return m.holder(name).change("remove", name, "removed", func(*content) {})
 }
 
 // Sync makes the names durable that existed when it began.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
@@ -50,7 +49,6 @@ func (f *file) Read(p []byte) (int, error) {
 		return 0, err
 	}
 	n, err := f.content.memory.ReadAt(p, f.offset)
-	f.disk.followed(f.name, f.content).Read(p[:n], f.offset)
 	f.offset += int64(n)
 	return n, err
 }
@@ -74,7 +72,6 @@ func (f *file) Write(p []byte) (int, error) {
 		}
 	}
 	n, err := f.content.WriteAt(p, f.offset)
-	f.disk.followed(f.name, f.content).Wrote(p[:n], f.offset)
 	if f.disk.trace.Traces() {
 		f.disk.trace.Record("%s: %d bytes written at offset %d", f.name, n, f.offset)
 	}
@@ -109,7 +106,6 @@ func (f *file) Truncate(size int64) error {
 		return err
 	}
 	f.disk.trace.Record("%s: length set to %d", f.name, size)
-	f.disk.followed(f.name, f.content).Truncated(size)
 	return f.disk.fault.Truncate(f.content.Content, size)
 }
 
@@ -123,7 +119,6 @@ func (f *file) Sync() (err error) {
 		flush, names = f.content.BeginFlush(0, lossy.End), f.disk.meter.NameChanges()
 		f.disk.mu.Unlock()
 	}
-	began := time.Now()
 	f.disk.crawl()
 	if err := f.hold(); err != nil {
 		return err
@@ -133,7 +128,6 @@ func (f *file) Sync() (err error) {
 		return cmp.Or(f.disk.fault.Fail(flush), err)
 	}
 	flush.Finish()
-	f.disk.followed(f.name, f.content).Synced(0, lossy.End, began)
 	f.disk.committedNames = max(f.disk.committedNames, names)
 	f.disk.meter.Add(cluster.DiskActivity{Syncs: 1})
 	return nil

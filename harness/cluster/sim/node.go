@@ -74,7 +74,6 @@ type life struct {
 type storage interface {
 	Harm(cluster.Harm) error
 	Usage() cluster.DiskUsage
-	TraceSurvivors()
 	Collect(ctx context.Context, dir string, patterns []string) error
 }
 
@@ -164,7 +163,6 @@ func (n *node) start() error {
 		return fmt.Errorf("it is already %s; kill it first", n.state)
 	}
 	n.starts++
-	n.simulation.inspection.NodeStarted(n.place.Node)
 	n.simulation.network.setPower(n.place.Node, true)
 	if program, err = n.contents.Initialize(program, n.machine.runInit); err != nil {
 		return err
@@ -285,7 +283,6 @@ func (n *node) harm(harm cluster.Harm) error {
 		n.simulation.network.cutPower(n.place.Node)
 	}
 	n.contents.Note(harm)
-	n.followHarm(harm)
 	return nil
 }
 
@@ -301,7 +298,6 @@ func (n *node) leave(l *life, state cluster.State, how string) bool {
 	}
 	l.disconnect()
 	l.log.end(how)
-	n.simulation.inspection.NodeStopped(n.place.Node, how)
 	n.state, l.ending = state, how
 	if l.stopped != nil {
 		close(l.stopped)

@@ -43,7 +43,7 @@ func (n *network) Send(from, to cluster.Node, payload []byte) []moment {
 	l := route{link: n.way(from, to)}
 	l.count(len(payload))
 	arrivals := l.crossDatagram(payload)
-	n.inspection.Datagram(cmp.Or(from, cluster.Clients), cmp.Or(to, cluster.Clients), payload, arrivals)
+	n.inspection.Datagram(cmp.Or(from, cluster.Clients), cmp.Or(to, cluster.Clients), len(payload), arrivals)
 	return arrivals
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
-	"github.com/rashomon-io/rashomon/internal/world/inspect/keylife"
 )
 
 const (
@@ -29,10 +28,9 @@ const (
 )
 
 // trace replays a simulated case, and adds to its directory the messages and disk operations around the witness and in
-// further spans, the life of the first violation's key, the callers of lost writes, and the stacks of nodes that seem to hang.
+// further spans, the callers of lost writes, and the stacks of nodes that seem to hang.
 func (r *replayers) trace(c *Case, further ...history.Interval) (trace inspect.Trace, _ error) {
-	follow := keylife.NewQuery(c.Run, c.foremost, c.timeOf(c.foremost))
-	outcome, err := r.replayExactly(c, inspect.Plan{Spans: append(c.witnessSpans(), further...), Follow: follow, StacksAt: c.stacksTime()})
+	outcome, err := r.replayExactly(c, inspect.Plan{Spans: append(c.witnessSpans(), further...), StacksAt: c.stacksTime()})
 	if err != nil {
 		return trace, err
 	}
@@ -50,9 +48,8 @@ func (r *replayers) trace(c *Case, further ...history.Interval) (trace inspect.T
 			trace.Lost[event.Fault] = event.Activity.Lost
 		}
 	}
-	if trace.Life != nil {
-		trace.Life.Witness = keylife.Operations(c.foremost)
-		trace.Life.Elements = c.foremost.Elements
+	if earlier, err := inspect.ReadTrace(c.Run.Dir); err == nil {
+		trace.Life = earlier.Life
 	}
 	saved := trace
 	saved.Injected = inspect.Injected{}

@@ -12,9 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
-	"github.com/rashomon-io/rashomon/internal/world/inspect/keylife"
 )
 
 // A Plan says how a replay differs from the original. Its times are since the run began. The zero Plan changes nothing.
@@ -36,8 +34,6 @@ type Plan struct {
 	Only Selection `json:"only,omitzero"`
 	// Spans are the times whose messages and disk operations go into the Trace.
 	Spans []history.Interval `json:"spans,omitempty"`
-	// Follow, if not nil, adds the life of some keys to the Trace. It needs Spans.
-	Follow *keylife.Query `json:"follow,omitempty"`
 	// StacksAt, if positive, is when the stacks of the nodes' goroutines are saved.
 	StacksAt time.Duration `json:"stacks_at,omitempty"`
 	// Census has ascending times at which each node that is a Go package adds its stacks and descriptors to a file; see [CensusFile].
@@ -61,10 +57,6 @@ type Session struct {
 	caller   struct{ node, text string } // of the system call that a node's process is making
 	code     codecoverage.Timeline
 
-	tape        *keylife.Tape // nil without Plan.Follow
-	callerStack []keylife.Frame
-	secrets     *secrets.Set
-
 	stacksTaken, stopped bool
 }
 
@@ -75,11 +67,7 @@ func NewSession(plan *Plan) *Session {
 	if plan == nil {
 		return nil
 	}
-	s := &Session{plan: *plan}
-	if plan.Follow != nil {
-		s.tape = keylife.NewTape(*plan.Follow)
-	}
-	return s
+	return &Session{plan: *plan}
 }
 
 // Carry returns a context that passes the session to the simulation, through the interfaces of package cluster.

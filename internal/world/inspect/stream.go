@@ -48,7 +48,6 @@ func (s *Stream) Send(packet []byte, full bool, due int64) *Message {
 	if isNew {
 		s.session.keep(m)
 	}
-	s.follow(m, packet)
 	m.Bytes, s.last, s.continues, s.greeted = m.Bytes+len(packet), m, full, true
 	return m
 }

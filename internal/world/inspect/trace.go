@@ -15,7 +15,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
-	"github.com/rashomon-io/rashomon/internal/world/inspect/keylife"
 )
 
 // TraceFile is the name of the Trace in a run directory.
@@ -34,8 +33,7 @@ type Trace struct {
 	Omitted bool `json:"omitted,omitempty"`
 	// Lost has history.Activity.Lost by the number of the fault, with the calls that made the changes.
 	Lost map[int][]string `json:"lost,omitempty"`
-	// Life is the answer to Plan.Follow.
-	Life *keylife.Table `json:"life,omitempty"`
+	Life *Life            `json:"life,omitempty"`
 	// Injected passes from a worker to its parent, and is not kept in a run directory.
 	Injected Injected `json:"injected,omitzero"`
 }
@@ -52,9 +50,8 @@ type Message struct {
 	Label  string `json:"label,omitempty"`
 	Sender string `json:"sender,omitempty"`
 
-	sent, due int64          // in virtual time
-	opens     bool           // it is part of the handshake
-	event     *keylife.Event // nil unless its bytes are recorded
+	sent, due int64 // in virtual time
+	opens     bool  // it is part of the handshake
 }
 
 // A Fate is what a link did to a message. It is empty if the message arrived in the usual time.
@@ -92,12 +89,11 @@ func (s *Session) overlaps(from, to int64) bool {
 }
 
 // Datagram records a datagram that arrives at the given times.
-func (s *Session) Datagram(from, to string, payload []byte, arrivals []int64) {
+func (s *Session) Datagram(from, to string, size int, arrivals []int64) {
 	if !s.Traces() {
 		return
 	}
-	s.followDatagram(from, to, payload, arrivals)
-	m := &Message{From: from, To: to, Bytes: len(payload), sent: time.Now().UnixNano(), Fate: Dropped}
+	m := &Message{From: from, To: to, Bytes: size, sent: time.Now().UnixNano(), Fate: Dropped}
 	m.due = m.sent
 	if len(arrivals) > 0 {
 		m.due, m.Fate = arrivals[0], ""
@@ -179,7 +175,6 @@ func (d Disk) add(what, caller string) {
 
 // SetCaller names the code that makes the next system call of a node with a process of its own. The function may be empty.
 func (s *Session) SetCaller(node, function, file string, line int) {
-	s.callerStack = nil
 	s.caller.node, s.caller.text = node, ""
 	if function != "" {
 		s.caller.text = DescribeCall(function, file, line)
@@ -248,8 +243,7 @@ func (s *Session) Save(dir string) (err error) {
 	if !s.Traces() {
 		return err
 	}
-	life, unread := s.life(dir)
-	trace := Trace{Version: fileversion.Trace, Spans: s.plan.Spans, Disk: s.disk, Omitted: s.omitted, Life: life, Injected: s.injected}
+	trace := Trace{Version: fileversion.Trace, Spans: s.plan.Spans, Disk: s.disk, Omitted: s.omitted, Injected: s.injected}
 	for _, m := range s.messages {
 		switch {
 		case m.due == Never:
@@ -266,7 +260,7 @@ func (s *Session) Save(dir string) (err error) {
 			trace.Messages = append(trace.Messages, *m)
 		}
 	}
-	return errors.Join(err, unread, history.WriteJSON(filepath.Join(dir, TraceFile), trace))
+	return errors.Join(err, history.WriteJSON(filepath.Join(dir, TraceFile), trace))
 }
 
 // ReadTrace reads the trace of a run directory.

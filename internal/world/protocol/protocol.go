@@ -36,7 +36,7 @@ const (
 	Counters = Direct + AreaSize       // the pages that have the counters of go build -cover
 	Metadata = Counters + CoverageSize // the descriptions of covered packages, each after its length
 	Sites    = Metadata + CoverageSize // MaxSites times a Site
-	Stacks   = Sites + 16<<20          // what DumpStacks prints
+	Stacks   = Sites + 8<<20           // what DumpStacks prints
 	Size     = Stacks + StacksSize
 
 	StacksSize = 16 << 20
@@ -180,17 +180,8 @@ type Site struct {
 	StartingVisits, RunningVisits uint64
 	Line                          int32
 	Kind                          SiteKind
-	Undelayed                     bool  // see Header.SelectsDelays
-	Dependency                    bool  // the file is not in the main module
-	Inlinings                     uint8 // the used part of InlinedIn
+	Undelayed                     bool // see Header.SelectsDelays
 	File, Function                FileName
-	InlinedIn                     [2]Caller // innermost first; set only with Header.Traces
-}
-
-// A Caller is a line that calls a function.
-type Caller struct {
-	Line           int32
-	File, Function FileName
 }
 
 // A SiteKind is a class of operations.
@@ -276,7 +267,6 @@ type Request struct {
 	Args   [6]uintptr
 	Sizes  [6]uint32 // of the memory that each argument points to
 	Site   int32     // an index from 1, or 0 if it is unknown
-	Stack  [10]int32 // if there is a Site, those of the innermost frames, followed by zeros
 }
 
 // UnreadArg is the index of an additional argument of close: the number of bytes that were delivered to the

@@ -12,10 +12,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
-	"github.com/rashomon-io/rashomon/internal/world/inspect/keylife"
 )
 
-// The limits of the table of a key's life. A replay makes a smaller one.
+// The limits of the table of a key's life.
 const (
 	maxLifeRows  = 80
 	maxLifeNotes = 20
@@ -43,7 +42,7 @@ const notableRow = "notable"
 const updateRow = "update"
 
 // newLife returns nil if the table is nil.
-func newLife(table *keylife.Table, run *history.Run) *life {
+func newLife(table *inspect.Life, run *history.Run) *life {
 	if table == nil {
 		return nil
 	}
@@ -51,7 +50,7 @@ func newLife(table *keylife.Table, run *history.Run) *life {
 	l := &life{Title: clean(table.Title)}
 	for _, r := range table.Rows[:min(len(table.Rows), maxLifeRows)] {
 		row := lifeRow{
-			at: r.Time, Nodes: clean(strings.Join(r.Nodes, " ")), Verb: clean(string(r.Verb)), Subject: clean(r.Subject),
+			at: r.Time, Nodes: clean(strings.Join(r.Nodes, " ")), Verb: clean(r.Verb), Subject: clean(r.Subject),
 			Detail: clean(r.Detail), Bytes: clean(r.Bytes), Frames: clean(strings.Join(r.Frames, " < ")),
 		}
 		if r.Notable {

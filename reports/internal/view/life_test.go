@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/world/inspect/keylife"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 func TestLifeHasCleanRowsAndTheLastProbes(t *testing.T) {
@@ -14,7 +14,7 @@ func TestLifeHasCleanRowsAndTheLastProbes(t *testing.T) {
 		sample := history.Sample{Time: time.Duration(term) * time.Second, Node: "n1", NodeState: history.NodeState{Term: term}}
 		run.Probes.Samples = append(run.Probes.Samples, sample)
 	}
-	row := keylife.Row{Time: time.Second, Nodes: []string{"n1"}, Verb: "lost", Subject: "k=1", Bytes: "\x1b[2J\n", Frames: []string{"a", "b"}, Notable: true}
+	row := inspect.LifeRow{Time: time.Second, Nodes: []string{"n1"}, Verb: "lost", Subject: "k=1", Bytes: "\x1b[2J\n", Frames: []string{"a", "b"}, Notable: true}
 	const want = `! 1.0000 s  n1  lost    k=1
               | \x1b[2J\n
               by a < b
@@ -24,7 +24,7 @@ Last probe of n1, at 2.0000 s: term 2.
 	update := history.Operation{
 		Process: 3, Node: "n1", Kind: history.Delete, Key: "k", Outcome: history.OK, Invoke: 1250 * time.Millisecond, Complete: 1500 * time.Millisecond,
 	}
-	got := newLife(&keylife.Table{Until: 2 * time.Second, Rows: []keylife.Row{row}, Updates: []history.Operation{update}}, run).text()
+	got := newLife(&inspect.Life{Until: 2 * time.Second, Rows: []inspect.LifeRow{row}, Updates: []history.Operation{update}}, run).text()
 	if got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}

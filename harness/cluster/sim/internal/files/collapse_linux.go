@@ -33,7 +33,6 @@ func (f *openFile) collapse(at, length int64) error {
 		if _, err := f.contents.Write(part, to); err != nil {
 			return err
 		}
-		n.followed().Wrote(part, to)
 	}
 	file, faulty := f.contents.(*lossy.File)
 	if err := f.resize(n.size() - length); err != nil || !faulty {

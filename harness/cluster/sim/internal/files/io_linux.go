@@ -65,7 +65,6 @@ func (f *openFile) read(p []byte, at int64) (int, error) {
 		}
 	}
 	count, err := n.backing.readLatest(p, position)
-	n.followed().Read(p[:count], position)
 	if at == atOffset {
 		f.offset += int64(count)
 	}
@@ -141,7 +140,6 @@ func (t *Table) writeAs(f *openFile, flags int, p []byte, at int64) (int, error)
 	f.node.touch()
 	f.node.notify(unix.IN_MODIFY)
 	f.node.trace("%d bytes written at offset %d", count, position)
-	f.node.followed().Wrote(p[:count], position)
 	if at == atOffset {
 		f.offset = position + int64(count)
 	}
@@ -283,7 +281,6 @@ func (f *openFile) resize(length int64) error {
 	err := f.contents.Truncate(length)
 	if err == nil {
 		f.node.trace("length set to %d", length)
-		f.node.followed().Truncated(length)
 		f.node.touch()
 		f.node.notify(unix.IN_MODIFY)
 	}

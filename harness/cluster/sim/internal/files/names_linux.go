@@ -68,7 +68,6 @@ func (l location) replace(from *location) error {
 			from.dir.touch()
 		}
 		l.notifyReplaced(from)
-		l.followReplaced(from)
 		c.Undo = func() error {
 			if from != nil {
 				l.dir.move(l.name, from.dir, from.name)

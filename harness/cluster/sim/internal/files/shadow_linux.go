@@ -3,7 +3,6 @@ package files
 import (
 	"bytes"
 	"maps"
-	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -118,9 +117,6 @@ func (b *backing) compare(p []byte, at int64, changing func(from, to int64) erro
 			return err
 		}
 		b.shadow.write(p[from:to], at+int64(from))
-		if slices.Contains(b.node.disk.shadowed, b.node) { // otherwise this is the first copy
-			b.node.followed().Changed(p[from:to], at+int64(from))
-		}
 	}
 	return nil
 }

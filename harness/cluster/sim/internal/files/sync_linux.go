@@ -33,12 +33,7 @@ func (n *inode) sync(from, to int64, dataOnly bool) (err error) {
 	}
 	running := file.BeginSync(from, to, dataOnly)
 	file.Close()
-	began := time.Now()
-	if err := n.disk.await(running); err != nil {
-		return err
-	}
-	n.followed().Synced(from, to, began)
-	return nil
+	return n.disk.await(running)
 }
 
 // traceSyncEnd records the result of a sync.
@@ -52,14 +47,7 @@ func (d *Disk) syncAll() error {
 	if err := d.absorbAll(); err != nil {
 		return err
 	}
-	began := time.Now()
-	if err := d.await(d.faults.BeginSyncAll()); err != nil || !d.config.Trace.Session.Follows() {
-		return err
-	}
-	for _, n := range d.data.leaves() {
-		n.followed().Synced(0, maxLength, began)
-	}
-	return nil
+	return d.await(d.faults.BeginSyncAll())
 }
 
 // await sleeps for the duration of a sync, and finishes it.

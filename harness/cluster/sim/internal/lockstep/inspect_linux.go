@@ -9,7 +9,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
-	"github.com/rashomon-io/rashomon/internal/world/inspect/keylife"
 	"github.com/rashomon-io/rashomon/internal/world/protocol"
 )
 
@@ -74,28 +73,7 @@ func (p *Process) announceCaller(request *protocol.Request) {
 	default:
 		s := p.site(int(request.Site - 1))
 		session.SetCaller(node, string(s.Function.Bytes[:s.Function.Length]), string(s.File.Bytes[:s.File.Length]), int(s.Line))
-		if session.Follows() {
-			session.SetStack(p.stackOf(request))
-		}
 	}
-}
-
-// stackOf returns the frames that lead to a request.
-func (p *Process) stackOf(request *protocol.Request) (stack []keylife.Frame) {
-	text := func(name *protocol.FileName) string { return string(name.Bytes[:name.Length]) }
-	for _, site := range request.Stack {
-		if site <= 0 {
-			break
-		}
-		s := p.site(int(site - 1))
-		stack = append(stack, keylife.Frame{Function: text(&s.Function), File: text(&s.File), Line: int(s.Line), Dependency: s.Dependency})
-		for i := range s.InlinedIn[:s.Inlinings] {
-			outer := &s.InlinedIn[i]
-			file := text(&outer.File)
-			stack = append(stack, keylife.Frame{Function: text(&outer.Function), File: file, Line: int(outer.Line), Dependency: strings.Contains(file, "@")})
-		}
-	}
-	return stack
 }
 
 // selectDelays limits the program's delays to the sites that the inspection keeps.

@@ -238,9 +238,6 @@ func (c *simCall) send(kind protocol.Kind, ticket uint32) {
 	request := (*protocol.Request)(simAt(at))
 	at += unsafe.Sizeof(*request)
 	*request = protocol.Request{Kind: kind, Ticket: ticket, Trap: c.trap, Site: c.site}
-	if c.site > 0 {
-		simFindSites(simSite(c.site).Kind, request.Stack[:])
-	}
 	for i := 0; i < len(c.args) && c.trap < protocol.MaxTrap; i++ {
 		arg := h.Signatures[c.trap].Args[i]
 		if arg.Class == protocol.Value {

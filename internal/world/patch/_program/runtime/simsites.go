@@ -121,27 +121,11 @@ func simResolveFrame(pc uintptr, kind protocol.SiteKind) int32 {
 			}
 		default:
 			if !stringslite.HasPrefix(file, "golang.org/x/sys") {
-				site := simAddSite(u.srcFunc(frame).name(), file, line, kind)
-				if site != simNoSite && simHeader().Traces {
-					simAddInlinings(simSite(site), &u, u.next(frame))
-				}
-				return site
+				return simAddSite(u.srcFunc(frame).name(), file, line, kind)
 			}
 		}
 	}
 	return simSkipFrame
-}
-
-// simAddInlinings describes the functions into which the compiler has copied a site, from the given frame outwards.
-func simAddInlinings(s *protocol.Site, u *inlineUnwinder, frame inlineFrame) {
-	for ; frame.valid() && int(s.Inlinings) < len(s.InlinedIn); frame = u.next(frame) {
-		file, line := u.fileLine(frame)
-		caller := &s.InlinedIn[s.Inlinings]
-		caller.Line = int32(line)
-		caller.File.Length = uint8(copy(caller.File.Bytes[:], file))
-		caller.Function.Length = uint8(copy(caller.Function.Bytes[:], u.srcFunc(frame).name()))
-		s.Inlinings++
-	}
 }
 
 // simAddSite describes a new site to the harness. The name of its file leaves out the module's version.
@@ -152,8 +136,7 @@ func simAddSite(function, file string, line int, kind protocol.SiteKind) int32 {
 	}
 	h.UsedSites++
 	s := simSite(h.UsedSites)
-	module, rest, versioned := stringslite.Cut(file, "@")
-	s.Dependency = versioned
+	module, rest, _ := stringslite.Cut(file, "@")
 	length := copy(s.File.Bytes[:], module)
 	if slash := bytealg.IndexByteString(rest, '/'); slash >= 0 {
 		length += copy(s.File.Bytes[length:], rest[slash:])
