@@ -1,7 +1,6 @@
 package comparison
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -34,17 +33,6 @@ func (c Comparison) sizeWarning() []string {
 		return []string{"the clusters differ in size; --nodes gives them the same"}
 	}
 	return nil
-}
-
-// claimsTable says what each system was, and what it promised.
-func (c Comparison) claimsTable() view.Table {
-	list := func(names []string) string { return cmp.Or(strings.Join(names, ", "), view.Unmeasured) }
-	table := view.Table{Header: []string{"system", "cluster", "CAP", "promises", "allows"}}
-	for _, s := range c.ran() {
-		promises, allows := view.ClaimParts(s.shown)
-		table.Rows = append(table.Rows, []string{s.Name, s.cluster(), cmp.Or(s.Claim.CAP, view.Unmeasured), list(promises), list(allows)})
-	}
-	return table
 }
 
 func (s System) description() string {

@@ -103,6 +103,17 @@ func tables(c Comparison) []view.Table {
 	return all
 }
 
+// claimsTable says what each system was, and what it promised.
+func (c Comparison) claimsTable() view.Table {
+	list := func(names []string) string { return cmp.Or(strings.Join(names, ", "), view.Unmeasured) }
+	table := view.Table{Header: []string{"system", "cluster", "CAP", "promises", "allows"}}
+	for _, s := range c.ran() {
+		promises, allows := view.ClaimParts(s.shown)
+		table.Rows = append(table.Rows, []string{s.Name, s.cluster(), cmp.Or(s.Claim.CAP, view.Unmeasured), list(promises), list(allows)})
+	}
+	return table
+}
+
 // caseTable has the numbers behind the words of the first screen, with their intervals.
 func (c Comparison) caseTable() view.Table {
 	t := view.Table{
