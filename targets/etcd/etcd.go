@@ -238,7 +238,7 @@ func (o Options) program(place cluster.Place) cluster.Program {
 
 // ready is Target.Ready: all members name one leader, and each can read through it.
 func ready(ctx context.Context, c cluster.Cluster) error {
-	statuses := ask(ctx, c)
+	statuses := ask(ctx, c, statusBudget)
 	for _, s := range statuses {
 		switch first := statuses[0]; {
 		case s.err != nil:
@@ -268,7 +268,8 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 // another while, so the highest term decides.
 func leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
 	var best status
-	for _, s := range ask(ctx, c) {
+	deadline, _ := ctx.Deadline() // Half of the time is left for another query.
+	for _, s := range ask(ctx, c, max(statusBudget, time.Until(deadline)/2)) {
 		if s.err == nil && s.leader == s.member && (best.node == "" || s.term > best.term) {
 			best = s
 		}
@@ -286,12 +287,16 @@ type status struct {
 	err                  error
 }
 
-// ask asks all members at once for their status.
-func ask(ctx context.Context, c cluster.Cluster) []status {
-	ctx, cancel := context.WithTimeout(ctx, statusBudget)
+// ask asks all members at once for their status. It waits longer than statusBudget only while no leader has answered.
+func ask(ctx context.Context, c cluster.Cluster, limit time.Duration) []status {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	due := time.Now().Add(statusBudget)
 	return node.AskAll(c.Nodes(), func(node cluster.Node) status {
 		s := statusOf(ctx, c.Address(node))
+		if s.err == nil && s.leader == s.member {
+			time.AfterFunc(time.Until(due), cancel)
+		}
 		s.node = node
 		return s
 	})

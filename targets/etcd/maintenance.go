@@ -24,7 +24,7 @@ func onMember(c cluster.Cluster, node cluster.Node, do func(*clientv3.Client) er
 }
 
 func moveLeader(ctx context.Context, c cluster.Cluster, leader, successor cluster.Node) error {
-	asking, cancel := context.WithTimeout(ctx, statusBudget)
+	asking, cancel := context.WithTimeout(ctx, 10*statusBudget) // Unlike a query for the leader, this one is not repeated.
 	defer cancel()
 	s := statusOf(asking, c.Address(successor))
 	if s.err != nil {

@@ -72,7 +72,7 @@ func (r *registry) urlOf(node cluster.Node) string {
 
 // withLeader has the leader asked about the member that the node is; nil if it is none.
 func (r *registry) withLeader(ctx context.Context, c cluster.Cluster, node cluster.Node, do func(*clientv3.Client, *etcdserverpb.Member) error) error {
-	first, err := leader(ctx, c)
+	first, err := leader(context.WithoutCancel(ctx), c) // A long deadline would make it wait for a dead member.
 	if err != nil {
 		return err
 	}
