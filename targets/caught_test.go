@@ -66,6 +66,9 @@ func TestCaught(t *testing.T) {
 	for _, w := range weaknesses {
 		t.Run(w.name(), func(t *testing.T) {
 			t.Parallel()
+			if ranPatched(t) {
+				return
+			}
 			nodetest.WantAnomaly(t, w.expose(t), w.anomalies...)
 		})
 	}

@@ -41,6 +41,9 @@ func (f *votelessFile) Write(line []byte) (int, error) {
 
 func TestUnpersistedVoteIsCaughtAcrossPowerLoss(t *testing.T) {
 	t.Parallel()
+	if ranPatched(t) {
+		return
+	}
 	trial := newTrial(t, time.Second, virtual, "raft", "powerloss:all", workloads.Set{})
 	correct := trial.Target.Program
 	trial.Target.Program = func(place cluster.Place) cluster.Program {
@@ -67,6 +70,9 @@ func TestTraceOfCorrectRaftUnderDiskFaults(t *testing.T) {
 		for seed := range *traceSeeds {
 			t.Run(faults+"/"+strconv.Itoa(seed+1), func(t *testing.T) {
 				t.Parallel()
+				if ranPatched(t) {
+					return
+				}
 				trial := newTrial(t, time.Second, virtual, "raft", faults, workloads.Set{})
 				trial.Seed = uint64(seed + 1)
 				_, result := nodetest.Run(t, trial)

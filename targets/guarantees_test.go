@@ -17,7 +17,7 @@ func TestGuarantees(t *testing.T) {
 		keys           int
 		kept, broken   []string
 	}{
-		// These trials do not repeat, so each violation must be frequent. With few keys and slow links, a client
+		// A change of the code changes the schedule, so each violation is frequent. With few keys and slow links, a client
 		// often reads what it has just written before its own node has heard of that.
 		{"raft:reads=any", "partition,kill,latency:all:delay=15ms:for=always", 2, []string{"linearizable writes", "converges"},
 			[]string{"read your writes", "sequential", "stale by at most 1ms", "stale by at most 1 version"}},
@@ -27,6 +27,9 @@ func TestGuarantees(t *testing.T) {
 	} {
 		t.Run(c.target, func(t *testing.T) {
 			t.Parallel()
+			if ranPatched(t) {
+				return
+			}
 			missing := slices.Clone(c.broken)
 			run, _ := tryIn(t, virtual, c.target, c.faults, workloads.Register{Keys: c.keys, KeyLife: time.Second})
 			run.Manifest.Claim.Guarantees = slices.Concat(c.kept, c.broken)

@@ -72,6 +72,9 @@ func TestRaftKVBugs(t *testing.T) {
 	} {
 		t.Run(c.bug, func(t *testing.T) {
 			t.Parallel()
+			if ranPatched(t) {
+				return
+			}
 			duration := 4 * time.Second
 			if c.faults == "none" {
 				duration = time.Second
@@ -147,6 +150,9 @@ func TestRaftServesKV(t *testing.T) {
 	} {
 		t.Run(c.workload+c.options, func(t *testing.T) {
 			t.Parallel()
+			if ranPatched(t) {
+				return
+			}
 			_, result := nodetest.Run(t, newKVTrial(t, virtual, safeRaft+c.options, c.workload, c.faults, 8*time.Second))
 			nodetest.WantAsClaimed(t, result)
 		})

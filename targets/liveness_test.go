@@ -30,6 +30,9 @@ func TestMajorityServes(t *testing.T) {
 		{"paxos", "partition:one"},
 	} {
 		t.Run(c.target+" "+c.faults, func(t *testing.T) {
+			if ranPatched(t) {
+				return
+			}
 			run, result := nodetest.Run(t, livenessTrial(t, c.target, c.faults))
 			if result.Verdict == checker.Invalid {
 				t.Errorf("violations: %v", result.Violations)

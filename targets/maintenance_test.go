@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/feature/scenario"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
@@ -51,6 +52,9 @@ func TestRaftSurvivesMaintenance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			if name == "sim" && ranPatched(t) {
+				return
+			}
 			// A transfer to a node that has just been restarted may time out, so transfers have their own trial.
 			for _, faults := range []string{"stop,snapshot", "transfer"} {
 				_, result := tryIn(t, world(t), safeRaft, faults, workloads.Set{})
@@ -65,7 +69,16 @@ func TestEtcdSurvivesMaintenance(t *testing.T) {
 	testtier.RealTime(t, "runs etcd in real time")
 	nodetest.Installed(t, programs["etcd"])
 	t.Parallel()
-	_, result := tryIn(t, processes, "etcd", "stop:one,transfer,compact,defrag", workloads.Register{})
+	trial := newTrial(t, 0, processes, "etcd:timeouts=default", "none", workloads.Register{})
+	trial.Rate, trial.Duration, trial.Timeouts.Leader = 100, 0, 10*time.Second
+	// A random schedule has no time for every family on a busy machine. Each step waits for the one before.
+	_, result := nodetest.Run(t, beside(t, trial, func(r *scenario.Run) {
+		for _, fault := range []string{"transfer:follower", "compact:leader", "defrag:leader", "transfer:follower", "stop:one"} {
+			r.Leader()
+			r.Inject(fault)
+			r.Heal()
+		}
+	}))
 	nodetest.WantAsClaimed(t, result)
 	wantReach(t, result, counts.Reached, "stop", "transfer", "compact", "defrag")
 }
@@ -76,6 +89,9 @@ func TestRaftMaintenanceBugs(t *testing.T) {
 	for bug, fault := range map[string]string{"lossy-stop": "stop:all", "lossy-transfer": "transfer"} {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()
+			if ranPatched(t) {
+				return
+			}
 			trial := newTrial(t, time.Second, virtual, safeRaft+",bug="+bug, fault+",latency:all:delay=20ms:for=always", workloads.Set{})
 			run, result := nodetest.Run(t, trial)
 			nodetest.WantAnomaly(t, result, anomaly.LostCommit)
@@ -95,6 +111,9 @@ func TestRaftMaintenanceBugs(t *testing.T) {
 
 func TestRollingRestart(t *testing.T) {
 	t.Parallel()
+	if ranPatched(t) {
+		return
+	}
 	trial := newTrial(t, 0, virtual, safeRaft, "none", workloads.Register{})
 	rolling, err := nemesis.Parse("stop:rolling", 0)
 	if err != nil {

@@ -31,7 +31,9 @@ func joined(run *history.Run) (nodes []string) {
 
 // Clients and faults follow the members, and nothing is lost.
 func TestMembersChange(t *testing.T) {
-	testtier.Full(t, "simulates long trials")
+	if ranPatched(t) {
+		return
+	}
 	for seed := range uint64(4) {
 		trial := newTrial(t, nemesis.DefaultInterval, virtual, "raft", "members,kill,partition,overlap", workloads.Set{})
 		trial.Seed = seed + 1

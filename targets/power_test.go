@@ -34,6 +34,9 @@ func TestPowerLoss(t *testing.T) {
 	} {
 		t.Run(c.target+" "+c.faults, func(t *testing.T) {
 			t.Parallel()
+			if ranPatched(t) {
+				return
+			}
 			interval := nemesis.DefaultInterval
 			if c.lost == anomaly.ForcedCommit { // any later sync of the node saves the vote
 				interval = 300 * time.Millisecond
@@ -70,6 +73,7 @@ func TestDisksExplainExits(t *testing.T) {
 				Target: parse(t, "etcd:timeouts=default"), World: processes, Workload: workloads.Register{}, Nodes: 3, Rate: 100,
 				Nemesis: nemesis.Script{{Fault: fault.(nemesis.Schedule), At: 3 * time.Second, For: 3 * time.Second}},
 				Quiet:   time.Second, Duration: 7 * time.Second, Recovery: 2 * time.Second, Timeout: 2 * time.Second,
+				Timeouts: harness.Timeouts{Leader: 10 * time.Second}, // The only fault is skipped unless the leader is known.
 			})
 			nodetest.WantAsClaimed(t, result)
 			crash := slices.IndexFunc(run.Events, func(e history.Event) bool { return e.Type == history.Crash })

@@ -53,6 +53,9 @@ func TestTransactionsAreIsolated(t *testing.T) {
 		for _, mix := range c.mixes {
 			t.Run(c.target+" "+mix.Name, func(t *testing.T) {
 				t.Parallel()
+				if ranPatched(t) {
+					return
+				}
 				_, r := nodetest.Run(t, isolation(t, c.target, c.faults, mix.Name))
 				if r.AsClaimed != checker.AsClaimed || len(r.Transactions.Refuted) > 0 || r.Vacuous != "" || len(r.Gaps) > 0 {
 					t.Errorf("%s (%s): %+v %v", r.Judgement(), r.Why(), r.Transactions, r.Violations)
@@ -83,6 +86,9 @@ func TestTransactionsAreCaught(t *testing.T) {
 	} {
 		t.Run(c.target+" "+c.workload, func(t *testing.T) {
 			t.Parallel()
+			if ranPatched(t) {
+				return
+			}
 			var result checker.Result
 			if trial := isolation(t, c.target, c.faults, c.workload); c.faults == "none" { // All transactions overlap.
 				_, result = nodetest.Run(t, trial)

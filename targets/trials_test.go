@@ -94,6 +94,9 @@ func TestBrokenLogs(t *testing.T) {
 	} {
 		t.Run(string(bug), func(t *testing.T) {
 			t.Parallel()
+			if bug == raft.KeepTail && ranPatched(t) {
+				return
+			}
 			trial := harness.Trial{
 				Target: raft.Target(raft.Options{Bug: bug}), World: virtual, Workload: overwrites,
 				Quiet: 200 * time.Millisecond, Rate: 200, Duration: time.Second, Recovery: 2 * time.Second,
@@ -182,6 +185,9 @@ func TestNoFalseAlarm(t *testing.T) {
 	} {
 		t.Run(fmt.Sprintf("%s %s %s", c.target, c.workload.Name(), c.faults), func(t *testing.T) {
 			t.Parallel()
+			if c.world != processes && ranPatched(t) {
+				return
+			}
 			if c.world == processes {
 				if c.target != "raft" || c.workload.Name() != "register" {
 					testtier.Nightly(t, "is a second trial of these faults among processes")

@@ -21,6 +21,9 @@ import (
 // Nodes are replaced one by one until all run the other version, and back; and what is wrong
 // with that version shows, though none began with it.
 func TestUpgrade(t *testing.T) {
+	if ranPatched(t) {
+		return
+	}
 	upgraded := func(to string) (*history.Run, checker.Result) {
 		raft, err := targets.Parse("raft")
 		if err != nil {
@@ -109,6 +112,9 @@ func TestUpgradeForgets(t *testing.T) {
 
 // A replay replaces the same nodes in the same order, also if there is no way back in the end.
 func TestUpgradeAgain(t *testing.T) {
+	if ranPatched(t) {
+		return
+	}
 	target, err := targets.Parse("raft")
 	if err != nil {
 		t.Fatal(err)
