@@ -343,8 +343,9 @@ func TestCheckOperationsTakesTurns(t *testing.T) {
 	operations = append(operations,
 		porcupine.Operation{Input: call{"add", "hard", 40}, Call: 200, Return: 201},
 		porcupine.Operation{Input: call{"add", "bad", 1}, Output: 7, Call: 0, Return: 1})
-	budget := Budget{Time: 2 * time.Second}
-	if r := CheckOperations(t.Context(), model, operations, Options{Budget: budget}); r.Verdict != Invalid || r.KeysInvalid != 1 || r.KeysUnknown != 1 {
+	budget := Budget{Time: time.Hour, Witness: -1} // The first violation ends the other search.
+	if r := CheckOperations(t.Context(), model, operations, Options{Budget: budget}); r.Verdict != Invalid || r.KeysInvalid != 1 || r.KeysUnknown != 1 ||
+		strings.Contains(r.Reason, "memory budget") {
 		t.Errorf("%s: %d invalid, %d unknown: %s", r.Verdict, r.KeysInvalid, r.KeysUnknown, r.Reason)
 	}
 	hard := operations[:41]
@@ -367,7 +368,7 @@ func TestCheckOperationsMeasuresStates(t *testing.T) {
 	model := porcupine.Model{
 		Init: func() any { return map[string][]string{} },
 		Step: func(_, input, _ any) (bool, any) {
-			return input != "impossible", map[string][]string{"k": {strings.Repeat("x", 1<<20)}}
+			return input != "impossible", map[string][]string{"k": {strings.Repeat("x", 1<<17)}}
 		},
 		Equal: func(a, b any) bool { return false },
 	}
@@ -377,8 +378,8 @@ func TestCheckOperationsMeasuresStates(t *testing.T) {
 	}
 	operations = append(operations, porcupine.Operation{Input: "impossible", Call: 2, Return: 3})
 	for _, engine := range []Engine{"", Search, Porcupine} {
-		r := CheckOperations(t.Context(), model, operations, Options{Engine: engine, Budget: Budget{MemoryBytes: 16 << 20}})
-		if r.Verdict != Unknown || !strings.Contains(r.Reason, "memory budget of 16 MiB") {
+		r := CheckOperations(t.Context(), model, operations, Options{Engine: engine, Budget: Budget{MemoryBytes: 2 << 20}})
+		if r.Verdict != Unknown || !strings.Contains(r.Reason, "memory budget of 2 MiB") {
 			t.Errorf("%s: %s: %s", engine, r.Verdict, r.Reason)
 		}
 	}

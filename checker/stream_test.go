@@ -143,13 +143,13 @@ func TestStreamAgreesWithPorcupine(t *testing.T) {
 
 // Longer histories, in which more is forgotten, are too hard for Porcupine alone.
 func TestStreamAgreesWithCheck(t *testing.T) {
-	alarms, decided := 0, 0
-	for seed := range uint64(2000) {
+	alarms, decided, histories := 0, 0, script.Histories(t)/2
+	for seed := range uint64(histories) {
 		operations := told(simulate.Universe{Unique: true, Creates: seed%3 == 0, Size: 60}.Draw(rand.New(rand.NewPCG(seed, 13))))
 		s := NewStream()
 		follow(s, occurrences(operations))
 		run := &history.Run{History: history.History{Operations: operations}}
-		result := Check(t.Context(), run, Register, Options{Budget: Budget{Time: 20 * time.Millisecond}})
+		result := Check(t.Context(), run, Register, Options{Budget: Budget{MemoryBytes: 4 << 20}})
 		if s.Off() != "" || result.Verdict == Unknown {
 			continue
 		}
@@ -162,7 +162,7 @@ func TestStreamAgreesWithCheck(t *testing.T) {
 		}
 	}
 	t.Logf("%d alarms in %d histories", alarms, decided)
-	if decided < 1000 || alarms < 100 || alarms > decided-100 {
+	if decided < histories/2 || min(alarms, decided-alarms) < histories/20 {
 		t.Error("the histories are too hard, or all alike")
 	}
 }

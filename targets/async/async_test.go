@@ -132,10 +132,11 @@ func testPartitionLosesAcknowledgedWrites(t *testing.T) {
 	caughtUp(t, c)
 }
 
-// What all nodes have is there after all were killed. Before, a busy machine may have lost some of it.
-func TestRestartKeepsData(t *testing.T) {
-	t.Parallel()
-	c := nodetest.Start(t, Target(), 3)
+// What all nodes have is there after all were killed.
+func TestRestartKeepsData(t *testing.T) { synctest.Test(t, testRestartKeepsData) }
+
+func testRestartKeepsData(t *testing.T) {
+	c := simulated(t)
 	client := c.Client("n1")
 	for i := range int64(100) {
 		c.Eventually(func(ctx context.Context) error { return errors.Join(client.Write(ctx, "x", i), client.Add(ctx, i)) })
@@ -165,7 +166,7 @@ func TestRestartKeepsData(t *testing.T) {
 	}
 	c.Eventually(func(ctx context.Context) error { return ready(ctx, c) })
 	valueAfter, elementsAfter := holds("n2")
-	if value == 0 || valueAfter != value || !slices.Equal(elementsAfter, elements) {
+	if value != 99 || valueAfter != value || !slices.Equal(elementsAfter, elements) {
 		t.Errorf("x was %d and is %d; of the elements %v there are %v", value, valueAfter, elements, elementsAfter)
 	}
 }

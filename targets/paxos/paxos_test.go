@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -15,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -123,23 +125,24 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// All workloads are served, by each node of a real cluster.
+// All workloads are served, by each node of a cluster.
 func TestConforms(t *testing.T) {
 	t.Parallel()
 	for _, options := range []Options{{}, {Proposers: 2, Leader: true}} {
 		t.Run(options.String(), func(t *testing.T) {
-			t.Parallel()
-			target := Target(options)
-			c := nodetest.Start(t, target, 3)
-			c.Conforms(target)
-			if !options.Leader {
-				return
-			}
-			c.Eventually(func(ctx context.Context) error { // On a busy machine, n2 may seem absent for a moment.
-				if leader, err := leader(ctx, c); leader != "n2" || err != nil {
-					return fmt.Errorf("%q leads, %v", leader, err)
+			synctest.Test(t, func(t *testing.T) {
+				target := Target(options)
+				c := nodetest.StartIn(t, sim.World(), target, 3)
+				c.Conforms(target)
+				if !options.Leader {
+					return
 				}
-				return nil
+				c.Eventually(func(ctx context.Context) error {
+					if leader, err := leader(ctx, c); leader != "n2" || err != nil {
+						return fmt.Errorf("%q leads, %v", leader, err)
+					}
+					return nil
+				})
 			})
 		})
 	}
@@ -147,7 +150,7 @@ func TestConforms(t *testing.T) {
 
 // Among real processes, all is well, and OwnValue is caught without any fault.
 func TestTrial(t *testing.T) {
-	testtier.Full(t, "simulates long trials")
+	testtier.RealTime(t, "runs trials among processes")
 	t.Parallel()
 	for bug, want := range map[Bug]checker.Verdict{"": checker.Valid, OwnValue: checker.Invalid} {
 		t.Run(string(bug), func(t *testing.T) {

@@ -82,6 +82,7 @@ func TestNodeArguments(t *testing.T) {
 }
 
 func TestConforms(t *testing.T) {
+	testtier.RealTime(t, "elects a leader in real time")
 	t.Parallel()
 	target := Target(Options{})
 	c := nodetest.Start(t, target, 3)

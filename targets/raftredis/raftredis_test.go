@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -23,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/targets/redis"
@@ -171,9 +173,19 @@ type trio struct {
 }
 
 func start(t *testing.T, options Options) trio {
+	testtier.RealTime(t, "elects a leader in real time")
 	t.Parallel()
 	target := Target(options)
 	return trio{nodetest.Start(t, target, 3), t, target}
+}
+
+// simulated runs a test in virtual time.
+func simulated(t *testing.T, options Options, test func(*testing.T, trio)) {
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // The libraries' goroutines outlive their nodes.
+		target := Target(options)
+		test(t, trio{nodetest.StartIn(t, sim.World(), target, 3), t, target})
+	})
 }
 
 // A client is those of all workloads.
@@ -218,8 +230,7 @@ func (c trio) leader() (leader cluster.Node, followers []cluster.Node) {
 func TestConforms(t *testing.T) {
 	for _, options := range []Options{{}, {LocalReads: true}} {
 		t.Run(options.String(), func(t *testing.T) {
-			c := start(t, options)
-			c.Conforms(c.target)
+			simulated(t, options, func(_ *testing.T, c trio) { c.Conforms(c.target) })
 		})
 	}
 }
@@ -328,7 +339,11 @@ func TestKilled(t *testing.T) {
 // A majority goes on without the leader that is cut off, whose clients learn
 // nothing from it, nor do those of a node that only it could reach.
 func TestPartition(t *testing.T) {
-	c := start(t, Options{})
+	t.Run("sim", func(t *testing.T) { simulated(t, Options{}, testPartition) })
+	t.Run("process", func(t *testing.T) { testPartition(t, start(t, Options{})) })
+}
+
+func testPartition(t *testing.T, c trio) {
 	ctx := t.Context()
 	old, others := c.leader()
 	there, here := c.client(old), c.client(others[0])
@@ -401,8 +416,9 @@ func TestPausedLeader(t *testing.T) {
 	}
 }
 
-func TestLockExpires(t *testing.T) {
-	c := start(t, Options{})
+func TestLockExpires(t *testing.T) { simulated(t, Options{}, testLockExpires) }
+
+func testLockExpires(t *testing.T, c trio) {
 	short := servers(c)
 	short.Lease = 50 * time.Millisecond
 	first, second := c.clientOf(short, "n1"), c.clientOf(short, "n2")

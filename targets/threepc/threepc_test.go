@@ -1,54 +1,36 @@
 package threepc
 
 import (
-	"context"
-	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/targets/internal/commitment"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
-func TestMain(m *testing.M) { nodetest.Main(m, Node) }
+func TestOperations(t *testing.T) { synctest.Test(t, testOperations) }
 
-func TestOperations(t *testing.T) {
-	t.Parallel()
-	nodetest.Start(t, Target(Options{}), 3).Conforms(Target(Options{}))
+func testOperations(t *testing.T) {
+	nodetest.StartIn(t, sim.World(), Target(Options{}), 3).Conforms(Target(Options{}))
 }
 
 // vote has n2 and n3 vote yes for the first transaction of a batch, which n1 coordinates and has told only
-// n2 that both did. Then something happens, before anybody's patience is over: if a busy machine takes
-// longer, there is another batch.
+// n2 that both did. Then something happens, before anybody's patience is over.
 func vote(t *testing.T, options Options, then func(*nodetest.Cluster)) (c *nodetest.Cluster, batch string) {
 	t.Helper()
-	c = nodetest.Start(t, Target(options), 3)
-	batches := 0
-	c.Eventually(func(context.Context) error {
-		batches++
-		batch = fmt.Sprint("x", batches)
-		c.Heal()
-		for _, node := range c.Nodes() {
-			if c.State(node) != cluster.Running {
-				c.Restart(node)
-			}
-		}
-		began := time.Now()
-		for _, node := range []cluster.Node{"n3", "n2"} {
-			c.Tell(node, "work "+batch+"/1 add "+batch+" 1")
-			c.Tell(node, "can-commit "+batch+"/1 n1 n2,n3")
-		}
-		c.Tell("n2", "pre-commit "+batch+"/1")
-		then(c)
-		if took := time.Since(began); took >= patience {
-			return fmt.Errorf("it took %v", took)
-		}
-		return nil
-	})
+	c = nodetest.StartIn(t, sim.World(), Target(options), 3)
+	batch = "x"
+	for _, node := range []cluster.Node{"n3", "n2"} {
+		c.Tell(node, "work "+batch+"/1 add "+batch+" 1")
+		c.Tell(node, "can-commit "+batch+"/1 n1 n2,n3")
+	}
+	c.Tell("n2", "pre-commit "+batch+"/1")
+	then(c)
 	return c, batch
 }
 
@@ -65,8 +47,6 @@ func kill(t *testing.T, c *nodetest.Cluster, nodes ...cluster.Node) {
 // termination protocol n3 learns that from n2, unless it is cut off; in the textbooks' short
 // form it does not ask, and aborts.
 func TestACoordinatorDies(t *testing.T) {
-	testtier.RealTime(t, "waits for timeouts")
-	t.Parallel()
 	for name, test := range map[string]struct {
 		options Options
 		cutOff  bool
@@ -77,32 +57,33 @@ func TestACoordinatorDies(t *testing.T) {
 		"without termination":      {Options{WithoutTermination: true}, false, "aborted"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c, batch := vote(t, test.options, func(c *nodetest.Cluster) {
-				if test.cutOff {
-					c.Isolate("n3")
+			synctest.Test(t, func(t *testing.T) {
+				c, batch := vote(t, test.options, func(c *nodetest.Cluster) {
+					if test.cutOff {
+						c.Isolate("n3")
+					}
+					kill(t, c, "n1")
+				})
+				c.Decides("n2", batch, "committed")
+				c.Decides("n3", batch, test.decides)
+				result := c.JudgeCommit(Target(test.options), batch, 2, 3)
+				if agree := test.decides == "committed"; (result.Verdict == checker.Valid) != agree {
+					t.Errorf("%s: %v", result.Verdict, result.Violations)
 				}
-				kill(t, c, "n1")
 			})
-			c.Decides("n2", batch, "committed")
-			c.Decides("n3", batch, test.decides)
-			result := c.JudgeCommit(Target(test.options), batch, 2, 3)
-			if agree := test.decides == "committed"; (result.Verdict == checker.Valid) != agree {
-				t.Errorf("%s: %v", result.Verdict, result.Violations)
-			}
 		})
 	}
 }
 
 // All die at that moment. n3 is back first, and does not decide without n2, since that may
 // know more, and the coordinator may have told its client.
-func TestAllDie(t *testing.T) {
-	testtier.RealTime(t, "waits for timeouts")
-	t.Parallel()
+func TestAllDie(t *testing.T) { synctest.Test(t, testAllDie) }
+
+func testAllDie(t *testing.T) {
 	c, batch := vote(t, Options{}, func(c *nodetest.Cluster) { kill(t, c, c.Nodes()...) })
 	c.Restart("n1")
 	c.Restart("n3")
-	for began := time.Now(); time.Since(began) < 3*patience/2; {
+	for began := time.Now(); time.Since(began) < 3*patience/2; time.Sleep(patience / 20) {
 		if reply := c.Tell("n3", "work "+batch+"/2 add "+batch+" 1"); !strings.HasPrefix(reply, "refused") {
 			t.Fatalf("the account is free: %s", reply)
 		}

@@ -1,51 +1,43 @@
 package twopc
 
 import (
-	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
 
-func TestMain(m *testing.M) { nodetest.Main(m, Node) }
+func TestOperations(t *testing.T) { synctest.Test(t, testOperations) }
 
-func TestOperations(t *testing.T) {
-	t.Parallel()
-	nodetest.Start(t, Target(Options{}), 3).Conforms(Target(Options{}))
+func testOperations(t *testing.T) {
+	nodetest.StartIn(t, sim.World(), Target(Options{}), 3).Conforms(Target(Options{}))
 }
 
 // vote has n2 and n3 work for the first transaction of a batch, which n1 coordinates, and the voters
-// vote yes. But n1 is dead, and will know nothing of it when it is back. On a busy machine, votes may be so
-// late that others have given the transaction up; then there is another batch.
+// vote yes. But n1 is dead, and will know nothing of it when it is back.
 func vote(t *testing.T, options Options, voters ...cluster.Node) (c *nodetest.Cluster, batch string) {
 	t.Helper()
-	c = nodetest.Start(t, Target(options), 3)
+	c = nodetest.StartIn(t, sim.World(), Target(options), 3)
 	if err := c.Kill(t.Context(), "n1"); err != nil {
 		t.Fatal(err)
 	}
-	batches := 0
-	c.Eventually(func(context.Context) error {
-		batches++
-		batch = fmt.Sprint("x", batches)
-		for _, node := range []cluster.Node{"n3", "n2"} {
-			c.Tell(node, "work "+batch+"/1 add "+batch+" 1")
-			if !slices.Contains(voters, node) {
-				continue
-			}
-			if reply := c.Tell(node, "prepare "+batch+"/1 n1 n2,n3"); reply != "state prepared" {
-				return fmt.Errorf("%s: %s", node, reply)
-			}
+	batch = "x"
+	for _, node := range []cluster.Node{"n3", "n2"} {
+		c.Tell(node, "work "+batch+"/1 add "+batch+" 1")
+		if !slices.Contains(voters, node) {
+			continue
 		}
-		return nil
-	})
+		if reply := c.Tell(node, "prepare "+batch+"/1 n1 n2,n3"); reply != "state prepared" {
+			t.Fatalf("%s: %s", node, reply)
+		}
+	}
 	return c, batch
 }
 
@@ -53,8 +45,6 @@ func vote(t *testing.T, options Options, voters ...cluster.Node) (c *nodetest.Cl
 // that another had not voted; without, and where all are in doubt, they wait for the
 // coordinator.
 func TestACoordinatorDies(t *testing.T) {
-	testtier.RealTime(t, "waits for timeouts")
-	t.Parallel()
 	for name, test := range map[string]struct {
 		options Options
 		voters  []cluster.Node
@@ -65,22 +55,23 @@ func TestACoordinatorDies(t *testing.T) {
 		"all have voted":                   {Options{}, []cluster.Node{"n2", "n3"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c, batch := vote(t, test.options, test.voters...)
-			if test.waits {
-				for began := time.Now(); time.Since(began) < 3*patience; {
-					if reply := c.Tell("n2", "work "+batch+"/2 add "+batch+" 1"); !strings.HasPrefix(reply, "refused") {
-						t.Fatalf("the account is free: %s", reply)
+			synctest.Test(t, func(t *testing.T) {
+				c, batch := vote(t, test.options, test.voters...)
+				if test.waits {
+					for began := time.Now(); time.Since(began) < 3*patience; time.Sleep(patience / 20) {
+						if reply := c.Tell("n2", "work "+batch+"/2 add "+batch+" 1"); !strings.HasPrefix(reply, "refused") {
+							t.Fatalf("the account is free: %s", reply)
+						}
 					}
+					c.Decides("n2", batch, "prepared")
+					c.Restart("n1")
 				}
-				c.Decides("n2", batch, "prepared")
-				c.Restart("n1")
-			}
-			c.Decides("n2", batch, "aborted")
-			c.Decides("n3", batch, "aborted")
-			if result := c.JudgeCommit(Target(test.options), batch, 2, 3); result.Verdict != checker.Valid {
-				t.Errorf("%s: %v", result.Verdict, result.Violations)
-			}
+				c.Decides("n2", batch, "aborted")
+				c.Decides("n3", batch, "aborted")
+				if result := c.JudgeCommit(Target(test.options), batch, 2, 3); result.Verdict != checker.Valid {
+					t.Errorf("%s: %v", result.Verdict, result.Violations)
+				}
+			})
 		})
 	}
 }
@@ -101,19 +92,19 @@ func wantAnomaly(t *testing.T, result checker.Result, want anomaly.Name) {
 // n2 has voted yes and n3 has not, when the coordinator dies. It is back, and says what it
 // presumes.
 func TestPresumedCommitIsCaught(t *testing.T) {
-	testtier.RealTime(t, "waits for timeouts")
-	t.Parallel()
 	for bug, want := range map[Bug]anomaly.Name{"": "", PresumeCommit: anomaly.SplitDecision} {
-		options := Options{WithoutStandby: true, Bug: bug}
-		c, batch := vote(t, options, "n2")
-		c.Decides("n3", batch, "aborted")
-		c.Restart("n1")
-		if bug == "" {
-			c.Decides("n2", batch, "aborted")
-		} else {
-			c.Decides("n2", batch, "committed")
-		}
-		wantAnomaly(t, c.JudgeCommit(Target(options), batch, 2, 3), want)
+		synctest.Test(t, func(t *testing.T) {
+			options := Options{WithoutStandby: true, Bug: bug}
+			c, batch := vote(t, options, "n2")
+			c.Decides("n3", batch, "aborted")
+			c.Restart("n1")
+			if bug == "" {
+				c.Decides("n2", batch, "aborted")
+			} else {
+				c.Decides("n2", batch, "committed")
+			}
+			wantAnomaly(t, c.JudgeCommit(Target(options), batch, 2, 3), want)
+		})
 	}
 }
 

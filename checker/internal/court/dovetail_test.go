@@ -3,8 +3,8 @@ package court
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
-	"time"
 
 	registers "github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/checker/internal/search"
@@ -23,6 +23,20 @@ func endless(memory *search.Memory) *search.Search {
 	return search.NewGeneric(search.Comparable(uint64(0), step), operations, memory)
 }
 
+// A watchedTask calls ended when it is over.
+type watchedTask struct {
+	Task
+	ended func()
+}
+
+func (w watchedTask) Run(ctx context.Context, effort int) bool {
+	over := w.Task.Run(ctx, effort)
+	if over {
+		w.ended()
+	}
+	return over
+}
+
 func TestDovetail(t *testing.T) {
 	const easy = 50
 	memory := search.NewMemory(4 << 30)
@@ -34,14 +48,23 @@ func TestDovetail(t *testing.T) {
 		}
 		searches = append(searches, search.NewRegister(steps, memory))
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	Dovetail(ctx, 2, searches)
+	var ended atomic.Int32
+	var tasks []watchedTask
+	for _, s := range searches {
+		tasks = append(tasks, watchedTask{s, func() {
+			if ended.Add(1) == easy {
+				cancel()
+			}
+		}})
+	}
+	Dovetail(ctx, 2, tasks)
 	for i, s := range searches {
 		answer := s.Answer()
 		want := []search.Verdict{search.Invalid, search.Valid}[(i+1)%2]
 		switch {
-		case i < 3 && (answer.Verdict != search.Unknown || !errors.Is(answer.Err, context.DeadlineExceeded)):
+		case i < 3 && (answer.Verdict != search.Unknown || !errors.Is(answer.Err, context.Canceled)):
 			t.Errorf("endless %d: %s", i, answer)
 		case i >= 3 && answer.Verdict != want:
 			t.Errorf("easy %d: %s, want %s", i, answer, want)

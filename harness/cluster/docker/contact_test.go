@@ -11,9 +11,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -82,7 +82,8 @@ func TestEngineThatIsSilent(t *testing.T) {
 func TestContactObeysItsContext(t *testing.T) {
 	host, accepted := silent(t)
 	t.Setenv("DOCKER_HOST", host)
-	eventually.Holds(t, "it ends long before the engine is given up", func() bool { // a busy machine may take a while once
+	// Virtual time stands still while a socket is read, so contactTimeout cannot end the call.
+	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		failed := make(chan error, 1)
@@ -96,7 +97,9 @@ func TestContactObeysItsContext(t *testing.T) {
 		if err := <-failed; !errors.Is(err, context.Canceled) || !strings.HasPrefix(err.Error(), "interrupted while") {
 			t.Fatalf("error %v", err)
 		}
-		return time.Since(canceled) < contactTimeout/2
+		if took := time.Since(canceled); took > 0 {
+			t.Errorf("it went on for %v", took)
+		}
 	})
 }
 

@@ -308,7 +308,7 @@ func (c *connection) shut(reset bool) {
 }
 
 // receive puts on the way whatever comes out of a socket, its end included. It reports whether there was any data.
-func (c *connection) receive(d direction, from *net.TCPConn) (received bool) {
+func (c *connection) receive(d direction, from io.Reader) (received bool) {
 	buffer := make([]byte, chunkBytes)
 	for {
 		n, err := from.Read(buffer)

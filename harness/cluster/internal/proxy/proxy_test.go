@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -336,60 +338,74 @@ func TestDelay(t *testing.T) {
 	})
 }
 
-// On a busy machine anything may take longer than it should. So these tests
-// never accept what is too fast, and measure again when it is too slow.
+// carryingTime returns the virtual time in which connections that share a link deliver what write sends on each.
+func carryingTime(t *testing.T, condition cluster.Condition, connections int, write func(io.Writer)) (took time.Duration) {
+	f := newFixture(t)
+	var sockets []*net.TCPConn
+	for range connections {
+		client, server := f.pair(t)
+		go io.Copy(io.Discard, server) // outside the bubble, where it would stop the time
+		sockets = append(sockets, client)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		l, began := newLink(), time.Now()
+		l.set(condition)
+		var group sync.WaitGroup
+		for _, socket := range sockets {
+			d := direction{link: path{link: l}, queue: newQueue(), boot: l.sender.current.Load()}
+			c := &connection{there: d, back: d}
+			c.ctx, c.cancel = context.WithCancel(t.Context())
+			c.fins.Store(1) // The other direction has ended.
+			from, source := io.Pipe()
+			group.Go(func() {
+				defer source.Close()
+				write(source)
+			})
+			group.Go(func() { c.receive(d, from) })
+			group.Go(func() { c.deliver(d, socket, d) })
+		}
+		group.Wait()
+		took = time.Since(began)
+	})
+	return took
+}
 
 // A delay postpones the flow, and does not thin it.
 func TestDelayDoesNotLimitThroughput(t *testing.T) {
 	const delay, messages = 50 * time.Millisecond, 100
-	f := newFixture(t)
-	client, server := f.pair(t)
-	f.set(f.there, cluster.Condition{Delay: delay})
-	ticker := time.NewTicker(time.Millisecond) // so that each is a chunk
-	defer ticker.Stop()
-	eventually.Holds(t, "messages overlap on the way", func() bool {
-		began := time.Now()
-		go func() {
-			for range messages {
-				<-ticker.C
-				client.Write([]byte("message"))
-			}
-		}()
-		expect(t, server, string(bytes.Repeat([]byte("message"), messages)))
-		took := time.Since(began)
-		if took < delay {
-			t.Errorf("a delay of %v took %v", delay, took)
+	took := carryingTime(t, cluster.Condition{Delay: delay}, 1, func(w io.Writer) {
+		for range messages {
+			time.Sleep(time.Millisecond)
+			w.Write([]byte("message"))
 		}
-		return took < messages*delay/10
 	})
+	if want := messages*time.Millisecond + delay; took != want {
+		t.Errorf("took %v, want %v", took, want)
+	}
 }
 
 func TestThrottle(t *testing.T) {
 	const rate, each, connections = 1 << 20, 100 << 10, 3
-	want := time.Duration(float64(connections*each) / rate * float64(time.Second))
-	f := newFixture(t)
-	f.set(f.there, cluster.Condition{BytesPerSecond: rate})
-	eventually.Holds(t, "the rate is reached", func() bool {
+	const want = connections * each * time.Second / rate
+	took := carryingTime(t, cluster.Condition{BytesPerSecond: rate}, connections, func(w io.Writer) { w.Write(make([]byte, each)) })
+	if took < want-2*burst || took > want {
+		t.Errorf("%d bytes at %d a second took %v, want %v", connections*each, rate, took, want)
+	}
+}
+
+// In real time, only the lower bound holds on every machine.
+func TestConditionsSlowRealConnections(t *testing.T) {
+	const least = 30 * time.Millisecond
+	for _, condition := range []cluster.Condition{{Delay: least}, {BytesPerSecond: 100}} {
+		f := newFixture(t)
+		client, server := f.pair(t)
+		f.set(f.there, condition)
 		began := time.Now()
-		done := make(chan error)
-		for range connections {
-			client, server := f.dial(t), f.accept(t)
-			go client.Write(make([]byte, each))
-			go func() {
-				_, err := io.ReadFull(server, make([]byte, each))
-				done <- err
-			}()
+		transfer(t, client, server)
+		if took := time.Since(began); took < least {
+			t.Errorf("%+v: took only %v", condition, took)
 		}
-		for range connections {
-			must(t, <-done)
-		}
-		took := time.Since(began)
-		t.Logf("took %v, ideally %v", took, want)
-		if took < want-2*burst {
-			t.Errorf("%d bytes at %d a second took only %v", connections*each, rate, took)
-		}
-		return took < want*5/4
-	})
+	}
 }
 
 // A rate so low that the next byte is an hour away does not survive its end.
