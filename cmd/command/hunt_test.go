@@ -40,7 +40,7 @@ func TestHuntNamesTheCommandThatWasCalled(t *testing.T) {
 	if err := os.Symlink(binary, filepath.Join(dir, "mine")); err != nil {
 		t.Fatal(err)
 	}
-	hunt := exec.CommandContext(t.Context(), "./mine", "hunt", "raft:bug=blind-cas", "--workload", "register", "--rate", "200", "--duration", "2s", "--seeds", "1", "--seed", "1", "-v")
+	hunt := exec.CommandContext(t.Context(), "./mine", "hunt", "raft:bug=blind-cas", "--workload", "register", "--nodes", "3", "--nemesis", "none", "--rate", "200", "--duration", "2s", "--seeds", "1", "--seed", "1", "-v")
 	hunt.Dir, hunt.Env = dir, append(os.Environ(), "RASHOMON_TEST_COMMAND=unnamed")
 	told, err := hunt.Output()
 	for _, want := range []string{"reproduce      ./mine run ", "shrink         ./mine shrink "} {

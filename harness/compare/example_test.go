@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/compare"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/lww"
-	"github.com/rashomon-io/rashomon/targets/raft"
+	"github.com/rashomon-io/rashomon/targets/paxos"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -34,7 +34,7 @@ func Example() {
 			Rate:     200,
 			Duration: 5 * time.Second,
 		}
-	}, lww.Target(), raft.Target(raft.Options{}))
+	}, lww.Target(), paxos.Target(paxos.Options{}))
 
 	result, err := compare.Run(context.Background(), systems, compare.Options{Seed: 1, Dir: dir})
 	if err != nil {
@@ -45,7 +45,7 @@ func Example() {
 	}
 	fmt.Println(result.AsClaimed)
 	// Output:
-	// raft has stale reads: false
+	// paxos has stale reads: false
 	// lww has stale reads: true
 	// as claimed
 }

@@ -31,8 +31,8 @@ import (
 // A trial under go test, whose deadline is of real time.
 func TestCheck(t *testing.T) {
 	harness.Check(t, harness.Trial{
-		Target: raft.Target(raft.Options{}), World: sim.World(), Workload: workloads.Register{}, Nemesis: nemesis.Combine(nemesis.Partitions(), nemesis.Kills(), nemesis.Clocks()),
-		Duration: 5 * time.Second, Dir: filepath.Join(t.TempDir(), "run"),
+		Target: paxos.Target(paxos.Options{}), World: sim.World(), Workload: workloads.Register{}, Nemesis: nemesis.Combine(nemesis.Partitions(), nemesis.Kills(), nemesis.Clocks()),
+		Duration: 5 * time.Second, Rate: 100, Seed: 1, Dir: filepath.Join(t.TempDir(), "run"),
 	})
 }
 
