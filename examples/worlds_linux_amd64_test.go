@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/targets"
+	"github.com/rashomon-io/rashomon/internal/world/slim"
 )
 
 // A seed does not fix a run in real time, so the worlds can be compared only where the verdict does not depend on chance.
@@ -90,9 +90,7 @@ func filesEndingIn(t *testing.T, suffix string) (all []string) {
 // allTargets returns the built-in targets and the target files.
 func allTargets(t *testing.T) (all []string) {
 	t.Helper()
-	for _, system := range targets.All {
-		all = append(all, system.Name)
-	}
+	all = slices.Sorted(maps.Keys(slim.OfTarget)) // Package targets would take seconds to link.
 	all = slices.Concat(all, filesEndingIn(t, ".yaml"), filesEndingIn(t, ".yml"))
 	return slices.DeleteFunc(all, func(name string) bool { return filepath.Base(name) == "compose.yml" })
 }

@@ -14,12 +14,16 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/targets"
+	"github.com/rashomon-io/rashomon/targets/raft"
 )
 
 var catalog = spec.Catalog{
 	Program: "mine",
-	Target:  func(name string) (harness.Target, error) { return harness.ParseTarget(targets.All, name) },
+	Target: func(name string) (harness.Target, error) {
+		_, text, _ := strings.Cut(name, ":")
+		options, err := raft.ParseOptions(text)
+		return raft.Target(options), err
+	},
 }
 
 func TestMain(m *testing.M) {

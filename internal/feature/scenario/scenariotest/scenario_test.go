@@ -22,7 +22,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/scenario"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
-	"github.com/rashomon-io/rashomon/targets"
+	"github.com/rashomon-io/rashomon/targets/async"
+	"github.com/rashomon-io/rashomon/targets/lww"
+	"github.com/rashomon-io/rashomon/targets/raft"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -35,14 +37,16 @@ type play struct {
 // want runs the scenario in simulation. Its summary must match the pattern.
 func (p play) want(t *testing.T, verdict checker.Conformance, pattern string) *history.Run {
 	t.Helper()
-	target, err := targets.Parse(p.target)
-	require.NoError(t, err)
+	target := map[string]harness.Target{
+		"async": async.Target(), "lww": lww.Target(),
+		"raft": raft.Target(raft.Options{}), "raft:reads=any": raft.Target(raft.Options{Reads: raft.Any}),
+	}[p.target]
 	trial := harness.Trial{Target: target, World: sim.World(), Workload: workloads.Register{}, Nodes: 3, Seed: 1, Dir: t.TempDir()}
 	config := scenario.Config{T: t, Steps: p.steps}
 	if p.change != nil {
 		p.change(&trial, &config)
 	}
-	trial, err = scenario.Apply(trial, config)
+	trial, err := scenario.Apply(trial, config)
 	require.NoError(t, err)
 	run, result, err := harness.Run(t.Context(), trial)
 	require.NoError(t, err)

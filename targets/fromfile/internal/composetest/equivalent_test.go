@@ -1,5 +1,6 @@
-// Package equivalenttest runs the local equivalents as Compose files configure the official images.
-package equivalenttest
+// These tests run the local equivalents as Compose files configure the official images.
+
+package compose_test
 
 import (
 	"os"

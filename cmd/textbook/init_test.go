@@ -1,4 +1,4 @@
-package main
+package textbook
 
 import (
 	"os"
@@ -12,6 +12,7 @@ import (
 
 // Every trial starts a process, so package initialization must be cheap. The test counts allocated
 // bytes, which do not depend on the machine's load. A megabyte takes about 2 ms.
+// This binary has all packages of the command, and one more like it would take seconds to link.
 func TestInitializationIsCheap(t *testing.T) {
 	const packageLimit, totalLimit = 400 << 10, 2 << 20
 	self := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^$")

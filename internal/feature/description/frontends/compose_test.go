@@ -1,4 +1,4 @@
-package compose_test
+package frontends
 
 import (
 	"context"
