@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // hardHistories are of correct systems, and defeat a plain search.
@@ -118,6 +119,7 @@ func BenchmarkHard(b *testing.B) {
 }
 
 func TestHardHistoriesAreDecided(t *testing.T) {
+	testtier.Full(t, "checks long histories")
 	for _, hard := range hardHistories {
 		t.Run(hard.name, func(t *testing.T) {
 			hard.busy.operations = max(300, hard.busy.operations/20)
@@ -131,6 +133,7 @@ func TestHardHistoriesAreDecided(t *testing.T) {
 }
 
 func TestRepeatedValuesInLongHistoryGetShortWitness(t *testing.T) {
+	testtier.Full(t, "checks long histories")
 	run := busy{2000, 5, 0, false}.run(1, storeObject(5, 5))
 	end := run.History.Operations[1999].Complete + time.Second
 	for _, o := range transact(t, `p7 1 2 ok [["w",0,1],["w",1,1]]

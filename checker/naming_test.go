@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/simulate"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestClaimsDependOnTheWholeHistory(t *testing.T) {
@@ -144,6 +145,7 @@ func TestInitialValueSurvivesExport(t *testing.T) {
 
 // Logs that are joined client by client have no usable real time.
 func TestLargeJoinedHistories(t *testing.T) {
+	testtier.Full(t, "checks long histories")
 	for _, workload := range []simulate.Workload{
 		{Operations: 20_000, Keys: 10, Concurrency: 50, Unknown: 20, Refusals: true},
 		{Operations: 3000, Keys: 3, Concurrency: 10, Unknown: 10, Refusals: true, Distinct: 5},

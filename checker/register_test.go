@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/simulate"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestCheckRegister(t *testing.T) {
@@ -536,6 +537,7 @@ func TestEngines(t *testing.T) {
 
 // Witnesses stay small however long a chain of swaps is.
 func TestLongChain(t *testing.T) {
+	testtier.Full(t, "checks long histories")
 	operations := []history.Operation{{Kind: history.Write, Input: history.Ints(1), Invoke: 1, Complete: 2, Outcome: history.OK}}
 	const last = 100_000
 	for i := int64(2); i <= last; i++ {

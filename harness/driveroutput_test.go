@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
@@ -24,6 +25,7 @@ func verbose(failing int, then driverFunc) driverFunc {
 }
 
 func TestLongOutputOfDrivers(t *testing.T) {
+	testtier.Full(t, "writes a long log or history")
 	for name, c := range map[string]struct {
 		load   *drivers.Driver
 		want   string

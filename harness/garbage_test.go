@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/lww"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -49,6 +50,7 @@ func TestUnscheduledCollectionIsReported(t *testing.T) {
 }
 
 func TestLargeHistoryIsCheckedWithTheCollectorOn(t *testing.T) {
+	testtier.Full(t, "writes a long log or history")
 	runWithoutCollector(t, 1<<40, 30*time.Second, func(string) error {
 		percent := debug.SetGCPercent(-1)
 		debug.SetGCPercent(percent)

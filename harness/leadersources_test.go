@@ -114,6 +114,7 @@ func TestPassSaysWhatFailoverWasNotTested(t *testing.T) {
 }
 
 func TestWaitsAddFewOperations(t *testing.T) {
+	testtier.Full(t, "writes a long log or history")
 	count := func(noFailover bool) int {
 		_, result := runPrimary(t, &primarySystem{unsafe: true}, func(trial *harness.Trial) {
 			trial.Nemesis, trial.Concurrency, trial.Rate = nemesis.Partitions("leader"), 12, 600

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -264,6 +265,7 @@ func TestFullDisk(t *testing.T) {
 
 // A log that is too large is searched in part, and that is said. What a node still writes to is also shortened.
 func TestHugeLog(t *testing.T) {
+	testtier.Full(t, "writes a long log or history")
 	for name, want := range map[string]string{
 		"stderr.log":  "logs: n1/stderr.log exceeded 256 MiB and was trimmed; the removed part was not searched",
 		"data/server": "logs: n1/data/server is 300 MiB; only the first 256 MiB were searched",

@@ -45,6 +45,9 @@ func forEachMeasuredTrial(t *testing.T, test func(*testing.T, measuredTrial)) {
 	}
 	for _, m := range trials {
 		t.Run(fmt.Sprintf("%s/rate=%g/%v", m.workload, m.rate, m.length), func(t *testing.T) {
+			if m.length > time.Second {
+				testtier.Full(t, "simulates long trials")
+			}
 			t.Parallel()
 			test(t, m)
 		})

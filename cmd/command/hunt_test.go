@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A shrunk run is printed in place of the command that would shrink it.
@@ -32,6 +33,7 @@ func TestAHuntWithoutATrialIsNoPass(t *testing.T) {
 
 // Trials run in processes of another binary, but what is told to be called is what the user has.
 func TestHuntNamesTheCommandThatWasCalled(t *testing.T) {
+	testtier.Full(t, "runs the command with workers")
 	binary, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // requireJSON is the script command "json FILE": the file must be exactly one JSON document.
@@ -47,6 +48,7 @@ func TestFlagHeadingsAreKnownAndDescriptionsHaveNoGoTypes(t *testing.T) {
 // An earlier release recorded this campaign with quiet: 500ms. Under either name of the setting,
 // it must be recognized as the same campaign with the same cells.
 func TestRenamedFlagKeepsTheIdentityOfACampaign(t *testing.T) {
+	testtier.Full(t, "runs the command with workers")
 	const release = "testdata/releases/c37197a"
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join(release, "campaign"))); err != nil {

@@ -13,11 +13,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/targets"
 )
 
 func TestMain(m *testing.M) {
 	targets.Main()
+	speed.Up()
 	m.Run()
 }
 

@@ -72,6 +72,7 @@ echo "{\"id\":$id,$reply}"; done`
 // briefTrial returns a short trial of a target file with these keys, beside which the script is client.sh.
 func briefTrial(t *testing.T, keys, script string) (trial harness.Trial, dir string) {
 	t.Helper()
+	testtier.RealTime(t, "runs a trial among processes")
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

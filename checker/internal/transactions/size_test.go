@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // long returns the elements of a list: 1, 2 and so on.
@@ -31,6 +32,7 @@ func answered(i int, steps ...string) history.Operation {
 
 // A circle that is too long to be confirmed proves nothing.
 func TestLongestCycle(t *testing.T) {
+	testtier.Full(t, "checks long histories")
 	var operations []history.Operation
 	for i := range longest + 1 {
 		o := answered(i, fmt.Sprintf(`["append",%d,1]`, i), fmt.Sprintf(`["r",%d,[1]]`, (i+1)%(longest+1)))

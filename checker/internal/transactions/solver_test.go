@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 var ample = court.Budget{Time: time.Hour, MemoryBytes: 1 << 30}
@@ -155,6 +156,7 @@ func TestSolverOnLongerHistories(t *testing.T) {
 }
 
 func TestLongRegisterHistory(t *testing.T) {
+	testtier.Full(t, "checks long histories")
 	operations := concurrent(rand.New(rand.NewPCG(1, 31)), shortHistory+2000, 10, 15)
 	run := &history.Run{History: history.History{Operations: operations}}
 	if answer, found := Decide(t.Context(), run, ample); !slices.Contains(found.Held, history.StrictSerializable) {

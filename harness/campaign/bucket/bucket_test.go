@@ -15,6 +15,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/rashomon-io/rashomon/harness/campaign/bucket/gateway"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func open(t *testing.T, address, key string) *Bucket {
@@ -37,6 +38,7 @@ func open(t *testing.T, address, key string) *Bucket {
 
 // What was put comes back, the last of one name, and only to who knows the key.
 func TestBucket(t *testing.T) {
+	testtier.Full(t, "uploads archives of several parts")
 	address := gateway.Serve(t)
 	b := open(t, address+"/release-7", gateway.Key)
 	from, to := t.TempDir(), t.TempDir()

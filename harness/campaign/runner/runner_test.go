@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/targets/lww"
 )
@@ -73,6 +74,7 @@ func run(ctx context.Context, t *testing.T, options Options) (*Result, string) {
 }
 
 func TestViolationIsSavedAndShrunk(t *testing.T) {
+	testtier.Full(t, "runs many trials in workers")
 	options := shortCampaign(t, "lww", "liar", "unknown")
 	options.Seeds, options.Shrink = 1, time.Second
 	result, progress := run(t.Context(), t, options)
@@ -210,6 +212,7 @@ func TestInvalidOptions(t *testing.T) {
 }
 
 func TestAHuntingCampaignVariesItsSeeds(t *testing.T) {
+	testtier.Full(t, "runs many trials in workers")
 	options := shortCampaign(t, "lww")
 	options.Hunt, options.Nemeses, options.Seeds = true, nil, 20 // from the ninth on, a trial learns from earlier ones
 	options.ID, options.Shard = "night", campaign.Shard{Index: 1, Of: 2}

@@ -181,6 +181,7 @@ func must(t *testing.T, err error) {
 
 // Each fault does what it says, healing undoes it, and Close undoes what is left.
 func TestFaults(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	c := three(t, t.TempDir())
 	a := build(t, c)
 	ctx := t.Context()
@@ -227,6 +228,7 @@ func TestFaults(t *testing.T) {
 // Links are cut by commands, one way, and healed once; what is left is healed at the end.
 // What nodes log is in the run directory.
 func TestLinksAndLogs(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	dir := t.TempDir()
 	did := filepath.Join(dir, "did")
 	tell := func(what string) []string {
@@ -268,6 +270,7 @@ func TestLinksAndLogs(t *testing.T) {
 
 // A command that reads a log and ends has missed something.
 func TestLogsThatEnd(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	c := three(t, t.TempDir())
 	open := filepath.Join(t.TempDir(), "open") // until the command ends
 	must(t, syscall.Mkfifo(open, 0o600))
@@ -287,6 +290,7 @@ func TestLogsThatEnd(t *testing.T) {
 // Two trials do not have the same node at once, whatever its cluster is called; and who has
 // ended has none, however that was. Of their locks, nothing is left.
 func TestTwoTrials(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	cache := ownCache(t)
 	c := three(t, t.TempDir())
 	a := build(t, c)
@@ -402,6 +406,7 @@ func guardianEnds(t *testing.T, log string) {
 
 // Who kills the guardian gets errors, and the cluster back.
 func TestKilledGuardian(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	ownCache(t) // a killed guardian leaves its locks
 	c := three(t, t.TempDir())
 	a := build(t, c)

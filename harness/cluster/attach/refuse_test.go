@@ -25,6 +25,7 @@ func write(t *testing.T, path string, c Cluster) {
 // A command that fails, or does not do what it says, is told with its output; what it
 // may have done is undone.
 func TestErrorsOfCommands(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	for want, command := range map[string][]string{
 		`cannot kill n1 (db1): "sh -c echo no db1 here; exit 3": exit status 3: no db1 here`: {"sh", "-c", "echo no {name} here; exit 3"},
 		`cannot kill n1 (db1): "sh -c exit 4": exit status 4: no output`:                     {"sh", "-c", "exit 4"},
@@ -53,6 +54,7 @@ func TestErrorsOfCommands(t *testing.T) {
 
 // A paused node that a kill has not ended is resumed.
 func TestKillOfAPausedNodeFails(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	c := three(t, t.TempDir())
 	broken := c
 	broken.Kill = []string{"sh", "-c", "exit 4"}

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestStop(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	for signal, want := range map[string]string{"TERM": stopped, "NO-SUCH-SIGNAL": ""} {
 		t.Run(signal, func(t *testing.T) {
 			c := three(t, t.TempDir())

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // runHarness starts a cluster with a paused node and a running one, and waits to be killed.
@@ -56,6 +57,7 @@ func processesWith(variable string) (count int) {
 }
 
 func TestKilledHarnessLeavesNothing(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	build(t, testSpec(t.TempDir(), 1)) // skips where the world is forbidden
 	temp := t.TempDir()
 	variable := "TMPDIR=" + temp

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
@@ -43,6 +44,7 @@ func TestNodesAreSeparateHosts(t *testing.T) {
 }
 
 func TestLinkFaults(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	const delay = 60 * time.Millisecond
 	f := build(t, testSpec(t.TempDir(), 3, cluster.CutFault, cluster.DelayFault, cluster.RateFault, cluster.LossFault)).start()
 	link := cluster.Link{From: "n1", To: "n2"}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 var skewAtStart = currentSkew()
@@ -75,6 +76,7 @@ func traced(t *testing.T, c *loopback, name cluster.Node) bool {
 }
 
 func TestClockFollowsOneNode(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	needClocks(t)
 	for name, test := range map[string]struct {
 		program func(cluster.Place) cluster.Program
@@ -144,6 +146,7 @@ func TestExitStatusUnderWrongClock(t *testing.T) {
 
 // The tracer shares the harness with os/exec, and races with kills and with the node's own execs.
 func TestClockLeavesOtherChildrenAlone(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	needClocks(t)
 	c, _ := build(t, 1, func(cluster.Place) cluster.Program {
 		return cluster.Program{Path: "sh", Args: []string{"-c", "while :; do sleep 0.001; done"}}

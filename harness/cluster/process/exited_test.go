@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // exits are the calls of Spec.Exited.
@@ -112,6 +113,7 @@ func TestKillFromOutsideIsTold(t *testing.T) {
 // An end is either the harness' or the node's own, also if both come at the same
 // time: what the log says is what is told.
 func TestKillMeetsExit(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	for range 10 {
 		c, noted, logs := buildTelling(t, "exit 3")
 		for range 10 {

@@ -11,6 +11,7 @@ import (
 )
 
 func TestInit(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	build := func(t *testing.T, spec cluster.Spec) cluster.Cluster {
 		c, err := World().Build(t.Context(), spec)
 		must(t, err)

@@ -43,6 +43,7 @@ func buildPublic(t testing.TB, program func(cluster.Place) cluster.Program, port
 // same whose link that is: also a child's of a node, and after a restart. Calls of
 // strangers, and of a node to itself, cross no link.
 func TestPublicPortsKnowWhoCalls(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	c := buildPublic(t, publicProgram, "client", "gossip")
 	start(t, c)
 	ask := func(who cluster.Node, what string) string {

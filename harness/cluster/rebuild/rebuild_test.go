@@ -55,6 +55,7 @@ func TestSources(t *testing.T) {
 // Whoever interrupts a build is told so, and nothing of it is left. That holds for
 // one who waits for another's build, too.
 func TestInterruptedBuild(t *testing.T) {
+	testtier.Full(t, "starts builds")
 	cache := t.TempDir()
 	t.Setenv("XDG_CACHE_HOME", cache)
 	t.Setenv("GOCACHE", filepath.Join(cache, "go"))

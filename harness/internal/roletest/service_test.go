@@ -29,6 +29,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -235,6 +236,7 @@ func (client) Close() error { return nil }
 func TestMain(m *testing.M) {
 	docker.Main()
 	harness.NodeMain([]harness.System{{Name: "service", Target: func(options string) (harness.Target, error) { return service(options).target(), nil }}})
+	speed.Up()
 	os.Exit(m.Run())
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
@@ -90,6 +91,7 @@ func TestSupervisedServersComeBack(t *testing.T) {
 }
 
 func TestExitsThatNoPolicyAllows(t *testing.T) {
+	testtier.Full(t, "simulates long trials")
 	for _, test := range []struct {
 		service service
 		faults  string
@@ -149,6 +151,7 @@ func TestLoopingWorkerHasNotRecovered(t *testing.T) {
 
 // The first exit comes while the store is away, and so says nothing yet.
 func TestSlowLoopOfExitsFails(t *testing.T) {
+	testtier.Full(t, "simulates long trials")
 	for _, lifetime := range []time.Duration{15 * time.Second, 25 * time.Second, 50 * time.Second} {
 		trial := newTrial(t, "", "stop:role=db:every=1s")
 		trial.Duration = lifetime + time.Second
@@ -163,6 +166,7 @@ func TestSlowLoopOfExitsFails(t *testing.T) {
 }
 
 func TestSupervisionShortensNoFault(t *testing.T) {
+	testtier.Full(t, "simulates long trials")
 	for _, family := range []string{"kill", "stop"} {
 		trial := newTrial(t, "exits supervised", "stop:role=db:for=2s:every=3s,"+family+":role=api:for=4s:every=1s,overlap")
 		trial.Duration = time.Minute

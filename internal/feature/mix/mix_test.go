@@ -200,6 +200,7 @@ func TestLearningIsIndependentOfParallelism(t *testing.T) {
 }
 
 func TestUnreachableFaultsBecomeRare(t *testing.T) {
+	testtier.Full(t, "plans many trials")
 	dir := t.TempDir()
 	result := checker.Result{Coverage: []counts.Coverage{{Name: "clock", Faults: 1, Reach: counts.Unreachable}}}
 	if err := history.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {

@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
 func TestANemesisRestrictsTheMixAndKeepsTheRest(t *testing.T) {
+	testtier.Full(t, "plans many trials")
 	const stretched, trigger = "--duration 48s", "@log:"
 	others := []string{"powerloss", "latency", "members", "clock", "none"}
 	for name, test := range map[string]struct {

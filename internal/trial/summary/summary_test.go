@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestLayout(t *testing.T) {
@@ -77,7 +78,11 @@ func randomSummary(r *rand.Rand) Summary {
 
 func TestAnySummaryKeepsItsVerdictAndRows(t *testing.T) {
 	squeezed := func(text string) string { return strings.Join(strings.Fields(text), "") }
-	for seed := range uint64(150) {
+	seeds := uint64(30)
+	if testtier.NightlyEnabled() {
+		seeds = 150
+	}
+	for seed := range seeds {
 		s := randomSummary(rand.New(rand.NewPCG(seed, 0)))
 		text, columns := s.String(), 100
 		if seed%2 == 0 {

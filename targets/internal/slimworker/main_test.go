@@ -44,6 +44,7 @@ func TestHasEveryBuiltInTarget(t *testing.T) {
 }
 
 func TestDependencies(t *testing.T) {
+	testtier.Full(t, "runs the go command")
 	const (
 		engines = `testcontainers|moby/|k8s\.io|cluster/(docker|kubernetes|netns)$|sqlite|minio-go|cobra`
 		clients = `|compose|go-redis|pgx|mysql|grpc|leveldb|prometheus`

@@ -84,6 +84,7 @@ func TestDrift(t *testing.T) {
 }
 
 func TestStrobe(t *testing.T) {
+	testtier.RealTime(t, "compares the clocks of processes")
 	const half = 50 * time.Millisecond
 	clock := cluster.Clock{Offset: time.Minute, Strobe: half}
 	n := newNode(t)
@@ -307,6 +308,7 @@ func TestSignals(t *testing.T) {
 
 // Threads that start and end, and signals that fly, all the time.
 func TestBusyTarget(t *testing.T) {
+	testtier.RealTime(t, "compares the clocks of processes")
 	n := newNode(t)
 	target := n.start(role("busy"))
 	for i := range 30 {

@@ -191,6 +191,7 @@ func foreignTarget(t *testing.T, n *node, start func() *program, wall func(*prog
 }
 
 func TestRedis(t *testing.T) {
+	testtier.RealTime(t, "compares the clocks of processes")
 	needs(t, "redis-server")
 	n := newNode(t)
 	socket := filepath.Join(t.TempDir(), "redis")

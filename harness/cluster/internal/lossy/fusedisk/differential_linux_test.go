@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy/fusedisk"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy/lossytest"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 var seeds = flag.Int("seeds", 2, "number of seeds for the comparison with the real file system")
@@ -55,6 +56,7 @@ func harm(t *testing.T, disk *fusedisk.Disk, harm cluster.Harm) {
 // Concurrent workers get the same result from each call as on the real file system, and leave
 // the same files. A power loss then undoes exactly what a second run changed.
 func TestMatchesRealFileSystem(t *testing.T) {
+	testtier.Full(t, "makes many calls through FUSE")
 	for seed := range *seeds {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			disk, dir := newDisk(t)
@@ -240,6 +242,7 @@ func (w *worker) call() string {
 // As on the real file system, a reader that races with atomic replacements of a file always gets
 // one whole version.
 func TestReadsRaceWithRenames(t *testing.T) {
+	testtier.Full(t, "makes many calls through FUSE")
 	disk, dir := newDisk(t)
 	run(t, disk, dir, "replace", t.TempDir())
 	run(t, disk, dir, "replace", ".")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy/lossytest"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 const page = 4096
@@ -178,6 +179,7 @@ func TestPOSIXRuleNeedsTheDirectorySync(t *testing.T) {
 }
 
 func TestDroppedPagesAreEvicted(t *testing.T) {
+	testtier.Full(t, "makes many calls through FUSE")
 	seen := map[string]bool{}
 	for seed := range uint64(24) {
 		disk, dir := newDisk(t)

@@ -115,6 +115,7 @@ func exchangeBatches(rounds, requestSize, replySize int, pause time.Duration) co
 }
 
 func TestMessageStorm(t *testing.T) {
+	testtier.Full(t, "simulates storms of messages")
 	pingPong := conversation{
 		n1: func(conn net.Conn) { send(conn, 10_000); answer(conn, 1) },
 		n2: func(conn net.Conn) { answer(conn, 1) },

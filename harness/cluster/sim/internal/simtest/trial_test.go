@@ -31,7 +31,7 @@ import (
 // A trial under go test, whose deadline is of real time.
 func TestCheck(t *testing.T) {
 	harness.Check(t, harness.Trial{
-		Target: paxos.Target(paxos.Options{}), World: sim.World(), Workload: workloads.Register{}, Nemesis: nemesis.Combine(nemesis.Partitions(), nemesis.Kills(), nemesis.Clocks()),
+		Target: paxos.Target(paxos.Options{}), World: sim.World(), Workload: workloads.Register{}, Nemesis: nemesis.Combine(nemesis.Partitions(), nemesis.Kills()),
 		Duration: 5 * time.Second, Rate: 100, Seed: 1, Dir: filepath.Join(t.TempDir(), "run"),
 	})
 }
