@@ -149,6 +149,9 @@ func TestRaftServesKV(t *testing.T) {
 		{",bug=wall-clock-expiry", "lease", outages},
 	} {
 		t.Run(c.workload+c.options, func(t *testing.T) {
+			if c.options != "" {
+				testtier.Nightly(t, "repeats a workload with other options")
+			}
 			t.Parallel()
 			if ranPatched(t) {
 				return

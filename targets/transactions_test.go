@@ -52,6 +52,9 @@ func TestTransactionsAreIsolated(t *testing.T) {
 	} {
 		for _, mix := range c.mixes {
 			t.Run(c.target+" "+mix.Name, func(t *testing.T) {
+				if mix.Name != c.mixes[0].Name {
+					testtier.Nightly(t, "is a second mix for this system")
+				}
 				t.Parallel()
 				if ranPatched(t) {
 					return

@@ -99,6 +99,9 @@ func TestStorm(t *testing.T) {
 	testtier.RealTime(t, "injects faults in real time")
 	for _, options := range []Options{{}, {Backoff: None}, {Leader: true}, {Proposers: 2}, {Leader: true, Proposers: 3}} {
 		t.Run(options.String(), func(t *testing.T) {
+			if options.Proposers > 0 || options.Backoff == None {
+				testtier.Nightly(t, "repeats the trial with other options")
+			}
 			t.Parallel()
 			if result := rage(t, options, 5, anywhere); result.Verdict != checker.Valid || result.Vacuous != "" {
 				t.Errorf("%s %s %v", result.Verdict, result.Vacuous, result.Violations)
