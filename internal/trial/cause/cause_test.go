@@ -206,3 +206,15 @@ func TestIdentityHasTheNeededKinds(t *testing.T) {
 		}
 	}
 }
+
+func TestLostReplyIsLinkedOnlyToARequestUnderWay(t *testing.T) {
+	for from, want := range map[int]string{9001: "lost commit after lostreply", 8900: "lost commit of unknown cause"} {
+		events := fault("lostreply", from, 9500, "n2")
+		events[0].Write = new(history.HeldWrite)
+		run := runWith(events)
+		run.Dir, run.Manifest.Version = t.TempDir(), history.Version
+		if got := Identity(run, lostWrite); got != want {
+			t.Errorf("from %d ms: got %q, want %q", from, got, want)
+		}
+	}
+}

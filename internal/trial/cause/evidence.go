@@ -165,7 +165,9 @@ func (f *Fault) relate(decisive []history.Operation) {
 	for _, o := range decisive {
 		f.gap = min(f.gap, (o.Invoke - f.Begin).Abs(), (f.End - o.Invoke).Abs())
 		during := f.Begin <= o.Complete && o.Invoke-lingering <= f.End || family.Ends && f.Begin >= from
-		f.Linked = f.Linked || during && (family.Away || family.Cuts || family.Exits) && f.hits(o.Node)
+		disrupts := during && (family.Away || family.Cuts || family.Exits)
+		holdsMessage := f.Write != nil && o.Invoke <= f.Begin && f.Begin <= o.Complete // such as a lost reply
+		f.Linked = f.Linked || (disrupts || holdsMessage) && f.hits(o.Node)
 	}
 }
 
