@@ -283,6 +283,10 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			case given && confirmFor > 0 && !unchanged:
 				return errors.New("--confirm-for needs the unchanged --replay of a run")
 			}
+			checked := described
+			if unchanged {
+				replayed, checked = replayed.WithCounts(described)
+			}
 			confirms := unchanged && confirmFor > 0 && (replayed.Similar.Counted() || fixcheck.AlwaysChecked(replayed.Manifest) || command.Flags().Changed("confirm-for"))
 			if flags.dir != "" { // what cannot be is told before anything is built
 				if err := flags.makeDir(); err != nil {
@@ -319,9 +323,13 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			if err != nil || !confirms || result.AsClaimed == checker.NotAsClaimed || result.Verdict == checker.Unknown || result.NotRecurred(run.Manifest) == "" {
 				return flags.ci.conclude(command, err, replay)
 			}
-			check, failing, err := c.checkFix(command, described, trial, replayed, confirmFor)
+			check, failing, err := c.checkFix(command, checked, trial, replayed, confirmFor)
 			if err = errors.Join(err, flags.ci.tell(command, append(failing, replay))); err != nil {
 				return failureError{err}
+			}
+			if borrowed := checked.Replay != described.Replay; borrowed && check.Failure == "" && !check.Passed() {
+				out.brief.Add("shrunk run", check.String()) // An undecided check of another run leaves the replay's verdict.
+				return conclude([]reports.Entry{replay})
 			}
 			return c.concludeFixCheck(command, check, replayed.Dir, replay, failing)
 		},

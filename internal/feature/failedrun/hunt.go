@@ -28,17 +28,22 @@ func (r *Run) FoundByHunt(shared spec.Trial) (err error) {
 	return r.Similar.Write(r.Dir)
 }
 
-// huntedLike returns what the seeds of a hunt for the run's bug share.
-func (r *Run) huntedLike(replay spec.Trial) spec.Trial {
+// huntedLike returns what the seeds of a hunt for the run's bug share, which includes its workload. If the hunt that found
+// the run has varied that, a second trial leaves it open, because a fix may cover only one kind of request.
+func (r *Run) huntedLike(replay spec.Trial) []spec.Trial {
 	found := r.similar(replay, true, 0)
 	if r.Similar.Hunt == nil {
 		found.Nodes = cmp.Or(found.Nodes, len(r.Manifest.Nodes))
-		return found
+		return []spec.Trial{found}
 	}
 	var shared spec.Trial
 	_ = json.Unmarshal(r.Similar.Hunt, &shared) // completeRecord has tried
-	own := spec.Trial{Target: found.Target, World: found.World, Workload: found.Workload, Settings: found.Settings, Seed: found.Seed}
-	return checkedLike(replay, own.Or(shared))
+	open := checkedLike(replay, spec.Trial{Target: found.Target, World: found.World, Settings: found.Settings, Seed: found.Seed}.Or(shared))
+	own := spec.Trial{Workload: found.Workload}.Or(open)
+	if shared.Workload != "" {
+		return []spec.Trial{own}
+	}
+	return []spec.Trial{own, open}
 }
 
 // configureHunt returns the configuration of a hunt whose seeds share a trial.
@@ -63,30 +68,36 @@ func (r *Run) hunter(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) fun
 	}
 	return func(ctx context.Context, seeds int, deadline time.Time, done func(fixcheck.Outcome) bool) error {
 		shared := r.huntedLike(replay)
-		config, err := r.configureHunt(shared)
-		if err != nil {
-			return err
-		}
 		workers := &trials.Workers{Binary: r.options.Worker, Virtual: r.replayers.virtual}
-		config.Ages, config.Run, config.TriesPOSIX, config.KeepsGoing = nil, workers.Run, false, false
-		series := &trials.Series{Workers: workers, Mix: mix.New(ctx, config)}
-		workers.Limit = r.replayLimit() + series.Mix.Longest()
+		var series []*trials.Series
+		for _, trial := range shared {
+			config, err := r.configureHunt(trial)
+			if err != nil {
+				return err
+			}
+			config.Ages, config.Run, config.TriesPOSIX, config.KeepsGoing = nil, workers.Run, false, false
+			choices := mix.New(ctx, config)
+			series = append(series, &trials.Series{Workers: workers, Mix: choices})
+			workers.Limit = max(workers.Limit, r.replayLimit()+choices.Longest())
+		}
 		ctx, stop := context.WithCancel(ctx)
 		defer stop()
 		started := 0
 		loop := trials.Loop{
 			Workers: []*trials.Workers{workers}, Deadline: deadline,
 			Next: func() (*trials.Series, uint64) {
-				started++
-				if started > seeds {
+				if started == seeds {
 					return nil, 0
 				}
-				return series, shared.Seed + uint64(started)
+				turn, round := started%len(series), started/len(series)
+				started++
+				return series[turn], shared[turn].Seed + uint64(1+turn*seeds+round)
 			},
 			Done: func(run trials.Run) error {
 				outcome := judge(run.Outcome, r.Similar.Only)
 				events, _ := eventfile.Read(filepath.Join(run.Dir, history.NemesisFile)) // A trial that did not begin has none.
 				outcome.Families = xslices.FilterMap(events, func(e history.Event) (string, bool) { return e.Family, e.Type == history.Inject })
+				outcome.Workload = run.Trial.Workload
 				outcome.Release = func(first bool) {
 					if first {
 						keep(run.Trial, run.Outcome)

@@ -1,7 +1,9 @@
 package failedrun
 
 import (
+	"encoding/json"
 	"errors"
+	"path/filepath"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -90,7 +92,12 @@ func (r *Run) shrink(limit time.Duration, parent string, addEvidence func(small 
 	}
 	defer small.Close()
 	small.Similar.Trial, small.Similar.Hunt = r.Similar.Trial, r.Similar.Hunt
-	err = small.Similar.Write(small.Dir)
+	if origin := r.redrawn(); small.Similar.Trial == nil && origin != nil && !r.Manifest.Virtual {
+		small.Similar.Trial, err = json.Marshal(origin)
+	}
+	err = errors.Join(err, small.Similar.Write(small.Dir))
+	r.Similar.Shrunk, _ = filepath.Rel(r.Dir, small.Dir) // Both are absolute.
+	r.Warn("note the shrunk run in", r.Similar.Write(r.Dir))
 	if r.Manifest.Virtual && r.ctx.Err() == nil { // in real time, the final replays of the search are the counts
 		err = errors.Join(err, addEvidence(small, shrunk.Limit), small.report())
 	}

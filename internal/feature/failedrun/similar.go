@@ -38,13 +38,21 @@ func (r *Run) completeRecord() (err error) {
 
 // origin returns the trial that draws the run's faults again, or nil if the seed has not determined those.
 func (r *Run) origin() *spec.Trial {
-	asked := r.Manifest.Request
+	asked, trial := r.Manifest.Request, r.redrawn()
+	if asked == nil || trial == nil {
+		return nil
+	}
+	settings.Copy(trial, *asked)
+	return trial
+}
+
+// redrawn returns a trial with the run's settings and kinds of faults, or nil if those are unknown.
+func (r *Run) redrawn() *spec.Trial {
 	trial, err := spec.Trial{Replay: r.Dir}.WithReplayed()
-	if err != nil || asked == nil {
+	if err != nil || r.Manifest.Replayed && r.Manifest.Request == nil {
 		return nil
 	}
 	trial.Target, trial.Replay, trial.Nemesis = "", "", r.Manifest.Nemesis
-	settings.Copy(&trial, *asked)
 	return &trial
 }
 
@@ -148,6 +156,20 @@ func CanConfirm(replay spec.Trial) bool {
 	recorded, err := spec.Trial{Replay: replay.Replay}.WithReplayed()
 	changes := settings.Compare(settings.Values(replay), settings.Values(recorded))
 	return err == nil && !changes.Run && !changes.Claim
+}
+
+// WithCounts returns the run whose similar runs check a fix of this one, and its replay. That is the run itself, unless
+// only the run that it was shrunk to has counts, and those suffice.
+func (r *Run) WithCounts(replay spec.Trial) (*Run, spec.Trial) {
+	if r.Similar.Counted() || r.Similar.Shrunk == "" {
+		return r, replay
+	}
+	small, err := Open(r.ctx, filepath.Join(r.Dir, r.Similar.Shrunk), r.options)
+	r.Warn("open the shrunk run of", err)
+	if err != nil || !small.Similar.Sufficient() {
+		return r, replay
+	}
+	return small, checkedLike(replay, spec.Trial{Replay: small.Dir, Target: replay.Target, Consent: replay.Consent})
 }
 
 // Confirm follows a replay in which the violation has not recurred, and whose target may differ from the run's. It runs

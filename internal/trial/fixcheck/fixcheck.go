@@ -51,6 +51,8 @@ type Record struct {
 	Trial json.RawMessage `json:"trial,omitempty"`
 	// Hunt is the spec.Trial that all seeds shared, if a hunt found the run.
 	Hunt json.RawMessage `json:"hunt,omitempty"`
+	// Shrunk is the relative path of the run that this one was last shrunk to.
+	Shrunk string `json:"shrunk,omitempty"`
 }
 
 // RunDir returns the directory of the run or saved failure that a nemesis.jsonl belongs to, which has its record.
@@ -88,7 +90,7 @@ func Read(dir string) (r Record, err error) {
 
 // Write stores the record in a directory, unless the run itself says as much.
 func (r Record) Write(dir string) error {
-	if !r.Counted() && r.Hunt == nil {
+	if !r.Counted() && r.Hunt == nil && r.Shrunk == "" {
 		return nil
 	}
 	r.Version = fileversion.Neighbours

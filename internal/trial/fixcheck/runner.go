@@ -53,8 +53,9 @@ type Outcome struct {
 	NotChecked []string
 	// Held has the names of the promises that it checked, and that held.
 	Held []string
-	// Families are those of the faults that a seed of a hunt has injected.
+	// Families are those of the faults that a seed of a hunt has injected, under its Workload.
 	Families []string
+	Workload string
 	// Release disposes of the run's files. Keep is true for the first run of a check that fails.
 	Release func(keep bool)
 }

@@ -1,6 +1,7 @@
 package fixcheck
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,8 +27,8 @@ type Wider struct {
 	// Origin is the run before shrinking, and that trial with other seeds.
 	Origin Tally
 	Hunt   Tally
-	// Families are those that the hunt has injected, in sorted order.
-	Families []string
+	// Families are those that the hunt has injected, in sorted order, and Workloads those that it has run.
+	Families, Workloads []string
 	// Unhunted says why the hunt has no seeds.
 	Unhunted string
 }
@@ -42,14 +43,20 @@ func (w Wider) String() string {
 		parts = append(parts, "the run before shrinking")
 	}
 	switch {
-	case w.Hunt.Runs > 0 && len(w.Families) > 0:
-		parts = append(parts, fmt.Sprintf("a hunt of %s with its workload (%s)", plural.Count(w.Hunt.Runs, "seed"), strings.Join(w.Families, ", ")))
 	case w.Hunt.Runs > 0:
-		parts = append(parts, fmt.Sprintf("a hunt of %s with its workload and no faults", plural.Count(w.Hunt.Runs, "seed")))
+		faults := cmp.Or(strings.Join(w.Families, ", "), "no faults")
+		parts = append(parts, fmt.Sprintf("a hunt of %s with %s (%s)", plural.Count(w.Hunt.Runs, "seed"), w.describeWorkloads(), faults))
 	case w.Unhunted != "":
 		parts = append(parts, "no hunt, because "+w.Unhunted)
 	}
 	return strings.Join(parts, "; ")
+}
+
+func (w Wider) describeWorkloads() string {
+	if len(w.Workloads) > 1 {
+		return "the workloads " + plural.And(w.Workloads)
+	}
+	return "its workload"
 }
 
 // add counts a run, and reports whether it is the first to fail.
@@ -105,6 +112,7 @@ func (r Runner) hunt(ctx context.Context, check *Check, limit time.Duration) {
 	err := r.Hunt(ctx, seeds, time.Now().Add(length), func(o Outcome) (stop bool) {
 		done.Add(1)
 		wider.Families = slices.Compact(slices.Sorted(slices.Values(append(wider.Families, o.Families...))))
+		wider.Workloads = xslices.Distinct(append(wider.Workloads, o.Workload))
 		o.Release(check.add(&wider.Hunt, o))
 		return check.Failure != ""
 	})
