@@ -101,7 +101,7 @@ func BenchmarkRegister(b *testing.B) {
 							}
 							if verdict == Invalid {
 								all = slices.Clone(all)
-								simulate.Stale(all)
+								makeStale(all)
 							}
 							took[kase{w, verdict == Invalid}] = timed(b, operations, func() { expect(b, decide(b, all, ""), verdict) })
 						})
@@ -169,7 +169,7 @@ func BenchmarkRegisterHard(b *testing.B) {
 		b.Run("with-witness-and-statistics/"+string(verdict), func(b *testing.B) {
 			run := &history.Run{History: history.History{Operations: plain.History()}}
 			if verdict == Invalid {
-				simulate.Stale(run.History.Operations)
+				makeStale(run.History.Operations)
 			}
 			timed(b, operations, func() { expect(b, Check(b.Context(), run, Register, Options{}), verdict) })
 		})
@@ -220,7 +220,7 @@ func BenchmarkRegisterPorcupine(b *testing.B) {
 func BenchmarkRegisterUnknowns(b *testing.B) {
 	w := simulate.Workload{Operations: 1000, Keys: 1, Concurrency: 5}
 	base := w.History()
-	simulate.Stale(base)
+	makeStale(base)
 	var first stopwatch
 	for k := range 25 {
 		b.Run(fmt.Sprintf("unknown=%d", k), func(b *testing.B) {

@@ -78,7 +78,7 @@ func etcdSources(tb testing.TB) []source {
 
 // otherSources returns the histories of package corpus that have no built-in model.
 func otherSources(tb testing.TB) []source {
-	logs, err := corpus.Porcupine()
+	logs, err := porcupineLogs()
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -92,9 +92,9 @@ func otherSources(tb testing.TB) []source {
 		generate := func(testing.TB) specimen { return specimen{History: shape.Make(seed, legal)} }
 		sources = append(sources, source{otherGroup, generate(tb).Name, generate})
 	}
-	for seed := uint64(1); seed <= corpus.Seeds; seed++ {
-		add(corpus.OfSeed(seed), seed, true)
-		add(corpus.OfSeed(seed), seed, false)
+	for seed := uint64(1); seed <= corpusSeeds; seed++ {
+		add(shapeOfSeed(seed), seed, true)
+		add(shapeOfSeed(seed), seed, false)
 	}
 	add(corpus.Shape{Object: "keys", Clients: 50, Operations: 2000, Busy: 1}, 51, false)
 	return sources
@@ -158,7 +158,7 @@ func grownSources(sizes []growth) []source {
 func (g growth) keys(illegal bool) []history.Operation {
 	operations := simulate.Workload{Operations: g.operations, Keys: 10, Concurrency: g.clients, Unknown: g.unknown, Seed: 1}.History()
 	if illegal {
-		simulate.Stale(operations)
+		makeStale(operations)
 	}
 	return operations
 }
@@ -354,4 +354,48 @@ func TestGrownHistories(t *testing.T) {
 			}
 		}
 	}
+}
+
+// makeStale makes one of the last reads stale: it returns a value that had been
+// overwritten before it began. No value may be written twice to a key. It panics
+// if there is no such read.
+func makeStale(operations []history.Operation) {
+	acknowledged := func(o *history.Operation) bool { return o.Kind == history.Write && o.Outcome == history.OK }
+	for i := len(operations) - 1; i >= 0; i-- {
+		read := &operations[i]
+		if read.Kind != history.Read {
+			continue
+		}
+		var older *history.Operation
+		for j := range i {
+			switch w := &operations[j]; {
+			case w.Key != read.Key || !acknowledged(w):
+			case older == nil:
+				older = w
+			case older.Complete < w.Invoke && w.Complete < read.Invoke:
+				read.Output = older.Input
+				return
+			}
+		}
+	}
+	panic("no read can be made stale")
+}
+
+// corpusSeeds is how many shapes there are; their seeds begin with 1.
+const corpusSeeds = 50
+
+// shapeOfSeed draws a shape: 3 to 50 clients, 200 to 20,000 operations, most of them few.
+func shapeOfSeed(seed uint64) corpus.Shape {
+	r := rand.New(rand.NewPCG(seed, 1))
+	between := func(low, high float64) float64 { return low * math.Pow(high/low, r.Float64()) }
+	shape := corpus.Shape{
+		Object:     corpus.Objects[seed%uint64(len(corpus.Objects))],
+		Clients:    int(math.Round(between(3, 50))),
+		Operations: int(math.Round(between(200, 20_000))),
+		Busy:       between(0.1, 1),
+	}
+	if seed%3 == 0 {
+		shape.Unknown = 0.005
+	}
+	return shape
 }

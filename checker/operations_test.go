@@ -12,8 +12,6 @@ import (
 	"github.com/anishathalye/porcupine"
 	"pgregory.net/rapid"
 
-	"github.com/rashomon-io/rashomon/checker/internal/corpus"
-
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 )
 
@@ -318,7 +316,7 @@ func TestCheckOperationsWitnessBudget(t *testing.T) {
 // are alike. BenchmarkCorpus tells how much sooner.
 func TestSearchDecidesWhatIsHard(t *testing.T) {
 	for seed, want := range map[uint64]Verdict{19: Invalid, 33: Valid, 39: Invalid} {
-		h := corpus.OfSeed(seed).Make(seed, false)
+		h := shapeOfSeed(seed).Make(seed, false)
 		r := CheckOperations(t.Context(), h.Model, h.Operations, Options{Engine: Search, ReadOnly: h.ReadOnly, Unknown: h.Unknown, Budget: Budget{Witness: -1}})
 		if r.Verdict != want {
 			t.Errorf("%s: %s (%s), want %s", h.Name, r.Verdict, r.Reason, want)

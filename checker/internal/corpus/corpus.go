@@ -1,6 +1,5 @@
 // Package corpus holds what checks of any model are measured with: histories of
-// objects that people test, legal and illegal, each made anew from its seed, and
-// Porcupine's own test data.
+// objects that people test, legal and illegal, each made anew from its seed.
 //
 // An object is simulated: each client calls, waits, and is answered by the object at
 // a random moment in between. So the history is legal. In an illegal one, one
@@ -48,25 +47,6 @@ type Shape struct {
 
 // Objects are what can be simulated.
 var Objects = []string{"store", "keys", "bank", "queue", "set", "lock", "choice"}
-
-// Seeds is how many there are; they begin with 1.
-const Seeds = 50
-
-// OfSeed draws a shape: 3 to 50 clients, 200 to 20,000 operations, most of them few.
-func OfSeed(seed uint64) Shape {
-	r := rand.New(rand.NewPCG(seed, 1))
-	between := func(low, high float64) float64 { return low * math.Pow(high/low, r.Float64()) }
-	shape := Shape{
-		Object:     Objects[seed%uint64(len(Objects))],
-		Clients:    int(math.Round(between(3, 50))),
-		Operations: int(math.Round(between(200, 20_000))),
-		Busy:       between(0.1, 1),
-	}
-	if seed%3 == 0 {
-		shape.Unknown = 0.005
-	}
-	return shape
-}
 
 // Make simulates a history of a shape.
 func (s Shape) Make(seed uint64, legal bool) History {

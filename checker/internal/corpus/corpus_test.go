@@ -2,13 +2,10 @@ package corpus
 
 import (
 	"reflect"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/anishathalye/porcupine"
-
-	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // What is made to be legal is, and most of what is made to be illegal is not; each is
@@ -32,21 +29,5 @@ func TestMake(t *testing.T) {
 	}
 	if illegal < len(Objects) {
 		t.Errorf("%d of %d are illegal that should be", illegal, 2*len(Objects))
-	}
-}
-
-func TestPorcupine(t *testing.T) {
-	all, err := Porcupine()
-	if err != nil {
-		testtier.Missing(t, err)
-	}
-	for _, h := range all {
-		if strings.HasSuffix(h.Name, "-whole") {
-			continue // takes minutes
-		}
-		got := porcupine.CheckOperationsTimeout(h.Model, h.Operations, time.Second)
-		if h.Legal && got == porcupine.Illegal || strings.HasSuffix(h.Name, "-bad") && got == porcupine.Ok {
-			t.Errorf("%s: %s", h.Name, got)
-		}
 	}
 }

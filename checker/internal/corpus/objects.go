@@ -38,7 +38,8 @@ type object struct {
 	answer func(r *rand.Rand, state, input any) (output, after any)
 }
 
-func named(names ...string) func(input, output any) bool {
+// Named returns a History.ReadOnly that accepts the calls with these names.
+func Named(names ...string) func(input, output any) bool {
 	return func(input, output any) bool { return slices.Contains(names, input.(Call).Name) }
 }
 
@@ -67,7 +68,7 @@ var store = object{
 			return output == held || output == unknown, held
 		},
 	},
-	readOnly: named("get"),
+	readOnly: Named("get"),
 	init:     func() any { return "" },
 	input: func(r *rand.Rand, i int) any {
 		c := Call{Name: [...]string{"get", "append", "append", "put", "get", "get"}[r.IntN(6)]}
@@ -92,8 +93,8 @@ var store = object{
 // are hashed as Porcupine's example does.
 func keys() object {
 	o := store
-	o.model.Partition = partitionByKey
-	o.model.Hash = func(state any) uint64 { return hashText(state.(string)) }
+	o.model.Partition = PartitionByKey
+	o.model.Hash = func(state any) uint64 { return HashText(state.(string)) }
 	o.input = func(r *rand.Rand, i int) any {
 		c := store.input(r, i).(Call)
 		c.Key = fmt.Sprint(r.IntN(10))
@@ -104,18 +105,15 @@ func keys() object {
 	o.answer = func(r *rand.Rand, state, input any) (output, after any) {
 		key := input.(Call).Key
 		output, text := store.answer(r, held(state, key), input)
-		all := map[string]string{key: text.(string)}
-		for k, v := range state.(map[string]string) {
-			if k != key {
-				all[k] = v
-			}
-		}
+		all := maps.Clone(state.(map[string]string))
+		all[key] = text.(string)
 		return output, all
 	}
 	return o
 }
 
-func partitionByKey(operations []porcupine.Operation) [][]porcupine.Operation {
+// PartitionByKey groups operations by Call.Key.
+func PartitionByKey(operations []porcupine.Operation) [][]porcupine.Operation {
 	byKey := map[string][]porcupine.Operation{}
 	for _, o := range operations {
 		key := o.Input.(Call).Key
@@ -124,7 +122,8 @@ func partitionByKey(operations []porcupine.Operation) [][]porcupine.Operation {
 	return xslices.Map(slices.Sorted(maps.Keys(byKey)), func(key string) []porcupine.Operation { return byKey[key] })
 }
 
-func hashText(text string) uint64 {
+// HashText hashes a state that is a string.
+func HashText(text string) uint64 {
 	h := fnv.New64a()
 	h.Write([]byte(text))
 	return h.Sum64()
@@ -148,7 +147,7 @@ var bank = object{
 		},
 		Equal: func(a, b any) bool { return slices.Equal(a.([]int), b.([]int)) },
 	},
-	readOnly: named("read"),
+	readOnly: Named("read"),
 	init:     func() any { return []int{50, 50, 50, 50, 50} },
 	input: func(r *rand.Rand, _ int) any {
 		if r.IntN(3) == 0 {
@@ -223,7 +222,7 @@ var set = object{
 		},
 		Equal: func(a, b any) bool { return slices.Equal(a.([]int), b.([]int)) },
 	},
-	readOnly: named("read"),
+	readOnly: Named("read"),
 	init:     func() any { return []int(nil) },
 	input: func(r *rand.Rand, _ int) any {
 		if r.IntN(5) == 0 {

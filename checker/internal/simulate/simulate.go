@@ -188,28 +188,3 @@ func (w Workload) Repeated(stale bool) []history.Operation {
 	}
 	return all
 }
-
-// Stale makes one of the last reads stale: it returns a value that had been
-// overwritten before it began. No value may be written twice to a key. It panics
-// if there is no such read.
-func Stale(operations []history.Operation) {
-	acknowledged := func(o *history.Operation) bool { return o.Kind == history.Write && o.Outcome == history.OK }
-	for i := len(operations) - 1; i >= 0; i-- {
-		read := &operations[i]
-		if read.Kind != history.Read {
-			continue
-		}
-		var older *history.Operation
-		for j := range i {
-			switch w := &operations[j]; {
-			case w.Key != read.Key || !acknowledged(w):
-			case older == nil:
-				older = w
-			case older.Complete < w.Invoke && w.Complete < read.Invoke:
-				read.Output = older.Input
-				return
-			}
-		}
-	}
-	panic("no read can be made stale")
-}

@@ -14,6 +14,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
+const sector = cluster.Sector
+
 func contents(t rapid.TB, d cluster.Disk, name string) []byte {
 	file, err := d.Open(name, os.O_RDONLY)
 	if errors.Is(err, os.ErrNotExist) {

@@ -10,8 +10,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 )
 
-const sector = cluster.Sector
-
 // A content is what a file holds.
 type content struct {
 	*lossy.Content

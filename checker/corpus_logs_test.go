@@ -1,4 +1,4 @@
-package corpus
+package checker
 
 import (
 	"fmt"
@@ -7,14 +7,19 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"testing"
+	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/rashomon-io/rashomon/checker/internal/corpus"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
-// Porcupine returns Porcupine's own test data: 102 logs of Jepsen on etcd, and logs of
+// porcupineLogs returns Porcupine's own test data: 102 logs of Jepsen on etcd, and logs of
 // the store that students test, once by key and, of few clients, once as a whole. They
 // are read from the module, which go.sum pins, so that they need not be copied.
-func Porcupine() ([]History, error) {
+func porcupineLogs() ([]corpus.History, error) {
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output()
 	if err != nil {
 		return nil, fmt.Errorf("where the module porcupine lies, go list does not say: %w", err)
@@ -24,25 +29,25 @@ func Porcupine() ([]History, error) {
 	if err != nil || len(paths) < 100 {
 		return nil, fmt.Errorf("%s has %d logs, want more than 100 (%v); download it with go mod download", data, len(paths), err)
 	}
-	var all []History
+	var all []corpus.History
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return nil, err
 		}
 		name := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
-		h := History{Name: name, Model: etcd, ReadOnly: named("read"), Legal: strings.HasSuffix(name, "-ok")}
+		h := corpus.History{Name: name, Model: loggedRegister, ReadOnly: corpus.Named("read"), Legal: strings.HasSuffix(name, "-ok")}
 		if strings.HasPrefix(name, "etcd") {
 			h.Operations = paired(string(text), etcdLine)
 			all = append(all, h)
 			continue
 		}
-		h.Model, h.ReadOnly = logged, named("get")
+		h.Model, h.ReadOnly = loggedKey, corpus.Named("get")
 		h.Operations = paired(string(text), keysLine)
 		all = append(all, h)
 		if !strings.HasPrefix(name, "c50") {
 			h.Name += "-whole"
-			h.Model = whole
+			h.Model = loggedStore
 			all = append(all, h)
 		}
 	}
@@ -54,8 +59,8 @@ var (
 	keysLine = regexp.MustCompile(`{:process (?P<process>\d+), :type :(?P<type>\w+), :f :(?P<name>\w+), :key "(?P<key>.*)", :value "?(?P<value>.*?)"?}`)
 )
 
-// A line is the output of an operation: how it ended, and with what.
-type line struct{ end, value string }
+// A logLine is the output of an operation: how it ended, and with what.
+type logLine struct{ end, value string }
 
 // paired makes operations of a log, whose lines are their times.
 func paired(text string, form *regexp.Regexp) []porcupine.Operation {
@@ -79,10 +84,10 @@ func paired(text string, form *regexp.Regexp) []porcupine.Operation {
 		case get("type") == "invoke":
 			open[process] = len(operations)
 			operations = append(operations, porcupine.Operation{
-				Input: Call{Name: get("name"), Key: get("key"), Text: get("value")}, Output: line{end: unknown}, Call: at,
+				Input: corpus.Call{Name: get("name"), Key: get("key"), Text: get("value")}, Output: logLine{end: "info"}, Call: at,
 			})
 		case returns && get("type") != "info":
-			operations[i].Output, operations[i].Return = line{get("type"), get("value")}, at
+			operations[i].Output, operations[i].Return = logLine{get("type"), get("value")}, at
 			delete(open, process)
 		}
 		at++
@@ -93,12 +98,12 @@ func paired(text string, form *regexp.Regexp) []porcupine.Operation {
 	return operations
 }
 
-// etcd is the register of the logs of Jepsen: read, write and cas.
-var etcd = porcupine.Model{
+// loggedRegister is the register of the logs of Jepsen: read, write and cas.
+var loggedRegister = porcupine.Model{
 	Init: func() any { return "nil" },
 	Step: func(state, input, output any) (bool, any) {
-		c, o := input.(Call), output.(line)
-		nobodyKnows := o.end == unknown || o.value == ":timed-out"
+		c, o := input.(corpus.Call), output.(logLine)
+		nobodyKnows := o.end == "info" || o.value == ":timed-out"
 		switch c.Name {
 		case "read":
 			return nobodyKnows || o.value == state, state
@@ -113,30 +118,30 @@ var etcd = porcupine.Model{
 	},
 }
 
-// logged is the store of one key, as logs tell of it; keys are partitions.
-var logged = porcupine.Model{
-	Partition: partitionByKey,
+// loggedKey is the store of one key, as logs tell of it; keys are partitions.
+var loggedKey = porcupine.Model{
+	Partition: corpus.PartitionByKey,
 	Init:      func() any { return "" },
 	Step: func(state, input, output any) (bool, any) {
-		held, c := state.(string), input.(Call)
+		held, c := state.(string), input.(corpus.Call)
 		switch c.Name {
 		case "put":
 			return true, c.Text
 		case "append":
 			return true, held + c.Text
 		}
-		return output.(line).value == held, held
+		return output.(logLine).value == held, held
 	},
-	Hash: func(state any) uint64 { return hashText(state.(string)) },
+	Hash: func(state any) uint64 { return corpus.HashText(state.(string)) },
 }
 
-// whole is the store of all keys together.
-var whole = porcupine.Model{
+// loggedStore is the store of all keys together.
+var loggedStore = porcupine.Model{
 	Init: func() any { return map[string]string{} },
 	Step: func(state, input, output any) (bool, any) {
-		held, c := state.(map[string]string), input.(Call)
+		held, c := state.(map[string]string), input.(corpus.Call)
 		if c.Name == "get" {
-			return output.(line).value == held[c.Key], held
+			return output.(logLine).value == held[c.Key], held
 		}
 		after := map[string]string{c.Key: c.Text}
 		if c.Name == "append" {
@@ -161,8 +166,24 @@ var whole = porcupine.Model{
 	Hash: func(state any) uint64 {
 		var sum uint64
 		for key, value := range state.(map[string]string) {
-			sum ^= hashText(key + "=" + value)
+			sum ^= corpus.HashText(key + "=" + value)
 		}
 		return sum
 	},
+}
+
+func TestPorcupineLogs(t *testing.T) {
+	all, err := porcupineLogs()
+	if err != nil {
+		testtier.Missing(t, err)
+	}
+	for _, h := range all {
+		if strings.HasSuffix(h.Name, "-whole") {
+			continue // takes minutes
+		}
+		got := porcupine.CheckOperationsTimeout(h.Model, h.Operations, time.Second)
+		if h.Legal && got == porcupine.Illegal || strings.HasSuffix(h.Name, "-bad") && got == porcupine.Ok {
+			t.Errorf("%s: %s", h.Name, got)
+		}
+	}
 }
