@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
@@ -94,16 +95,12 @@ func probedLeaders(c cluster.Cluster, probe func(context.Context, cluster.Node) 
 			defer cancel()
 		}
 		nodes := slices.DeleteFunc(c.Nodes(), func(node cluster.Node) bool { return c.State(node) != cluster.Running })
-		claims := make([]pacing.Leadership, len(nodes))
-		var probing sync.WaitGroup
-		for i, node := range nodes {
-			probing.Go(func() {
-				if state, err := probe(ctx, node); err == nil && state.Leader {
-					claims[i] = pacing.Leadership{Node: node, Shard: state.Group, Term: state.Term}
-				}
-			})
-		}
-		probing.Wait()
+		claims := concurrently.Map(nodes, func(node cluster.Node) (claim pacing.Leadership) {
+			if state, err := probe(ctx, node); err == nil && state.Leader {
+				claim = pacing.Leadership{Node: node, Shard: state.Group, Term: state.Term}
+			}
+			return claim
+		})
 		return leaderAnswer{claims: claims}, nil
 	}
 }

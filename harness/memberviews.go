@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // updatePoll is the pause between two tests for an acknowledged update.
@@ -33,13 +34,8 @@ func (r *run) compareMembersBeforeRetry(ctx context.Context) {
 	}
 	deadline := r.healed + r.limits().AtMost(r.recoveryTimeout(), r.Recovery+limits.ForFinalReads)
 	for !r.load.UpdatedSince(r.healed) {
-		if r.recorder.Now() >= deadline {
+		if r.recorder.Now() >= deadline || !concurrently.Sleep(ctx, updatePoll) {
 			return
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(updatePoll):
 		}
 	}
 	r.compareMembers(ctx, r.prober.AwaitCatchUp(ctx))

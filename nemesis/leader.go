@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -58,10 +59,8 @@ func (p *player) awaitLeader(ctx context.Context, f fault) (leader cluster.Node,
 		if err == nil || asking.Err() == nil { // prefer an error that is not our own timeout
 			err = fmt.Errorf("no leader was found in time: %w", failed)
 		}
-		select {
-		case <-asking.Done():
+		if !concurrently.Sleep(asking, leaderPoll) {
 			return "", err
-		case <-time.After(leaderPoll):
 		}
 	}
 }

@@ -8,12 +8,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
@@ -401,12 +401,7 @@ func (p *player) sweep(ctx context.Context) error {
 
 // each acts on all nodes at once and returns when all have answered.
 func each(ctx context.Context, nodes []cluster.Node, act func(context.Context, cluster.Node) error) (err error) {
-	errs := make([]error, len(nodes))
-	var all sync.WaitGroup
-	for i, node := range nodes {
-		all.Go(func() { errs[i] = act(ctx, node) })
-	}
-	all.Wait()
+	errs := concurrently.Map(nodes, func(node cluster.Node) error { return act(ctx, node) })
 	for _, one := range errs {
 		err = join(err, one)
 	}

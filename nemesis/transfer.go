@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // transferWait limits how long a successful transfer is watched for a new leader.
@@ -73,10 +74,8 @@ func transferLeadership(ctx context.Context, hit Hit) (note string, err error) {
 			hit.counts[history.LeaderChanges] = 1
 			return note + ", and " + leader + " leads", nil
 		}
-		select {
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, leaderPoll) {
 			return note + ", but no new leader was seen", nil
-		case <-time.After(leaderPoll):
 		}
 	}
 }

@@ -6,6 +6,7 @@ package live
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/mattn/go-runewidth"
 
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 )
 
@@ -152,31 +154,21 @@ func (d *Display) Show(now func() string) (stop func()) {
 
 // poll keeps the line up to date until stop is called, and then closes it.
 func (d *Display) poll(line *Notice, now func() string) (stop func()) {
-	ended := make(chan struct{})
-	var showing sync.WaitGroup
-	showing.Go(func() {
+	end := concurrently.Start(context.Background(), func(ctx context.Context) {
 		wait := first
 		if d.terminal != nil {
 			wait = redrawn
 		}
-		again := time.NewTimer(wait)
-		defer again.Stop()
-		for {
-			select {
-			case <-ended:
-				return
-			case <-again.C:
-				line.Set(now())
-			}
-			again.Reset(wait)
+		for pause := wait; concurrently.Sleep(ctx, pause); {
+			line.Set(now())
+			pause = wait
 			if d.terminal == nil {
 				wait = min(2*wait, most)
 			}
 		}
 	})
 	return func() {
-		close(ended)
-		showing.Wait()
+		end()
 		line.Close()
 	}
 }

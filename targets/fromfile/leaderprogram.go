@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
@@ -98,16 +99,12 @@ func (l *leaderPrograms) do(ctx context.Context, seat request, exchange func(con
 
 // start starts the programs, and waits for their replies to open until ctx ends.
 func (l *leaderPrograms) start(ctx context.Context, seats []request) {
-	var starting sync.WaitGroup
-	for _, seat := range seats {
-		starting.Go(func() { // The first query repeats a failed open.
-			_, _ = l.do(ctx, seat, func(ctx context.Context, c *client) (answer, error) {
-				c.timeout = min(c.timeout, attempt)
-				return answer{}, c.open(ctx)
-			})
+	concurrently.Do(seats, func(seat request) { // The first query repeats a failed open.
+		_, _ = l.do(ctx, seat, func(ctx context.Context, c *client) (answer, error) {
+			c.timeout = min(c.timeout, attempt)
+			return answer{}, c.open(ctx)
 		})
-	}
-	starting.Wait()
+	})
 }
 
 // ask returns the words of the node's answer to the leader query, as a step would give them.

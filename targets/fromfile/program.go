@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
@@ -120,11 +121,7 @@ func (p *programs) close(had *program) {
 		idle, p.idle = p.idle, nil
 	}
 	p.mu.Unlock()
-	var ends sync.WaitGroup
-	for _, program := range idle {
-		ends.Go(program.end)
-	}
-	ends.Wait()
+	concurrently.Do(idle, func(unused *program) { unused.end() })
 }
 
 // A pipeEnd is the harness's end of a program's standard input or output.

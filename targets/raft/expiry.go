@@ -11,6 +11,7 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // A keyLease is the TTL of a key. Grants, renewals and expiries are all commands in the log.
@@ -84,12 +85,7 @@ func (s *store) expiries() (commands []string) {
 // It never waits for a commit, which the library may leave unanswered when it shuts down.
 func (s *server) expireLeases(ctx context.Context) {
 	proposed := proposedExpiries{}
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(expiryInterval):
-		}
+	for concurrently.Sleep(ctx, expiryInterval) {
 		if s.raft.State() != hraft.Leader {
 			clear(proposed)
 			continue

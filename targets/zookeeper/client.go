@@ -15,6 +15,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -356,18 +358,12 @@ func (c *client) Close() error {
 	c.mu.Lock()
 	already := c.closed
 	c.closed = true
-	sessions := []*session{c.reads, c.writes}
+	sessions := xslices.DistinctPointers(c.reads, c.writes)
 	c.mu.Unlock()
 	if already {
 		return nil
 	}
-	var ends sync.WaitGroup
-	for _, s := range sessions {
-		if s != nil {
-			ends.Go(s.close)
-		}
-	}
-	ends.Wait()
+	concurrently.Do(sessions, (*session).close)
 	return nil
 }
 

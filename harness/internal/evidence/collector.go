@@ -7,13 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
@@ -100,18 +100,14 @@ func (c *Collector) trouble(node cluster.Node, err error) {
 func (c *Collector) onEach(ctx context.Context, nodes []cluster.Node, act func(context.Context, cluster.Node) error, failed func(cluster.Node, error)) {
 	ctx, cancel := context.WithTimeout(ctx, copyBudget)
 	defer cancel()
-	var all sync.WaitGroup
-	for _, node := range nodes {
-		all.Go(func() {
-			err := act(ctx, node)
-			if err == nil {
-				return
-			}
-			c.Logf("%v", err)
-			if failed != nil {
-				failed(node, err)
-			}
-		})
-	}
-	all.Wait()
+	concurrently.Do(nodes, func(node cluster.Node) {
+		err := act(ctx, node)
+		if err == nil {
+			return
+		}
+		c.Logf("%v", err)
+		if failed != nil {
+			failed(node, err)
+		}
+	})
 }

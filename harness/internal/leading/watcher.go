@@ -57,11 +57,7 @@ type span struct {
 // Start asks the nodes until stop is called, which may be done again.
 func (w *Watcher) Start(ctx context.Context, nodes []cluster.Node) (stop func()) {
 	return sync.OnceFunc(concurrently.Start(ctx, func(ctx context.Context) {
-		var asking sync.WaitGroup
-		for _, node := range nodes {
-			asking.Go(func() { w.watch(ctx, node) })
-		}
-		asking.Wait()
+		concurrently.Do(nodes, func(node cluster.Node) { w.watch(ctx, node) })
 	}))
 }
 

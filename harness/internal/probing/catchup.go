@@ -2,10 +2,10 @@ package probing
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -57,19 +57,13 @@ func (w Wait) Run(ctx context.Context) history.CatchUp {
 	replicas := xslices.Map(w.Members, func(node string) *replica { return &replica{node: node, progressed: began} })
 	goals := map[string]uint64{}
 	for pause := firstPause; ; pause = min(pause*3/2, maxPause) {
-		var reading sync.WaitGroup
-		for _, r := range replicas {
-			reading.Go(func() { w.update(ctx, r) })
-		}
-		reading.Wait()
+		concurrently.Do(replicas, func(r *replica) { w.update(ctx, r) })
 		outcome, waiting := w.assess(replicas, goals)
 		if !waiting || outcome.Time+pause-began > w.Limit {
 			return outcome
 		}
-		select {
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, pause) {
 			return outcome
-		case <-time.After(pause):
 		}
 	}
 }

@@ -3,10 +3,10 @@ package probing
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // An Agreement waits for nodes to list the same members.
@@ -32,23 +32,16 @@ func (a Agreement) Run(ctx context.Context) *history.MemberViews {
 		if asked-began >= a.Timeout {
 			return &history.MemberViews{Time: a.Now(), Waited: asked - began, Views: views}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
+		concurrently.Sleep(ctx, pause)
 	}
 }
 
 func (a Agreement) read(ctx context.Context) []history.MemberView {
-	views := make([]history.MemberView, len(a.Nodes))
-	var reading sync.WaitGroup
-	for i, node := range a.Nodes {
-		reading.Go(func() {
-			if members, err := a.Read(ctx, node); err == nil {
-				views[i] = history.MemberView{Node: node, Members: slices.Compact(slices.Sorted(slices.Values(members)))}
-			}
-		})
-	}
-	reading.Wait()
+	views := concurrently.Map(a.Nodes, func(node string) (view history.MemberView) {
+		if members, err := a.Read(ctx, node); err == nil {
+			view = history.MemberView{Node: node, Members: slices.Compact(slices.Sorted(slices.Values(members)))}
+		}
+		return view
+	})
 	return slices.DeleteFunc(views, func(v history.MemberView) bool { return v.Node == "" })
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
@@ -88,23 +89,19 @@ func (n *Nodes) check(ctx context.Context, node cluster.Node) error {
 // probe returns why some of the nodes are not up. It records a Listens event for each that has come up.
 func (n *Nodes) probe(ctx context.Context, nodes []cluster.Node) map[cluster.Node]error {
 	down := map[cluster.Node]error{}
-	var probing sync.WaitGroup
-	for _, node := range nodes {
-		probing.Go(func() {
-			began, starting := n.Load.Recorder.Now(), n.isStarting(node)
-			err := n.check(ctx, node)
-			n.mu.Lock()
-			defer n.mu.Unlock()
-			listened, surveyed := n.before[node]
-			if portless := errors.Is(err, errClosed) && surveyed && !listened; err != nil && !portless {
-				down[node] = err
-			} else if starting && ctx.Err() == nil && n.Load.Situation.Restarted(node) <= began {
-				n.up[node] = began
-				n.Load.Recorder.Event(history.Event{Type: history.Listens, Nodes: []cluster.Node{node}})
-			}
-		})
-	}
-	probing.Wait()
+	concurrently.Do(nodes, func(node cluster.Node) {
+		began, starting := n.Load.Recorder.Now(), n.isStarting(node)
+		err := n.check(ctx, node)
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		listened, surveyed := n.before[node]
+		if portless := errors.Is(err, errClosed) && surveyed && !listened; err != nil && !portless {
+			down[node] = err
+		} else if starting && ctx.Err() == nil && n.Load.Situation.Restarted(node) <= began {
+			n.up[node] = began
+			n.Load.Recorder.Event(history.Event{Type: history.Listens, Nodes: []cluster.Node{node}})
+		}
+	})
 	return down
 }
 

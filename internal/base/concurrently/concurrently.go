@@ -6,17 +6,29 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
+
+// Do calls f for every item, each in its own goroutine.
+func Do[T any](items []T, f func(T)) {
+	var running sync.WaitGroup
+	for _, item := range items {
+		running.Go(func() { f(item) })
+	}
+	running.Wait()
+}
+
+// Map is like Do, but returns the results in the items' order.
+func Map[T, U any](items []T, f func(T) U) []U {
+	results := make([]U, len(items))
+	Do(xslices.Indices[int](len(items)), func(i int) { results[i] = f(items[i]) })
+	return results
+}
 
 // Each calls f for every item, each in its own goroutine, and joins the errors in the items' order.
 func Each[T any](items []T, f func(T) error) error {
-	errs := make([]error, len(items))
-	var running sync.WaitGroup
-	for i, item := range items {
-		running.Go(func() { errs[i] = f(item) })
-	}
-	running.Wait()
-	return errors.Join(errs...)
+	return errors.Join(Map(items, f)...)
 }
 
 // Start calls f in a new goroutine. The stop function cancels f's context and waits for f to return.

@@ -23,15 +23,8 @@ const trimInterval = 200 * time.Millisecond
 func (d Dir) StartTrimming(warn func(message string)) (stop func()) {
 	return concurrently.Start(context.Background(), func(ctx context.Context) {
 		warned := map[string]bool{}
-		poll := time.NewTicker(trimInterval)
-		defer poll.Stop()
-		for {
-			select {
-			case <-poll.C:
-				d.trim(warned, warn)
-			case <-ctx.Done():
-				return
-			}
+		for concurrently.Sleep(ctx, trimInterval) {
+			d.trim(warned, warn)
 		}
 	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const role = "down-test-node"
@@ -50,10 +51,7 @@ func run(ctx context.Context, network cluster.Network, address string) error {
 			return err
 		}
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(time.Hour):
-	}
+	concurrently.Sleep(ctx, time.Hour)
 	return nil
 }
 
