@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/trial/settings"
@@ -179,8 +180,7 @@ var buildVersion = sync.OnceValue(func() string {
 func recordedAnomaly(dir string) string {
 	was, _ := history.ReadManifest(dir) // a list of faults has none
 	var result checker.Result
-	text, err := os.ReadFile(filepath.Join(dir, history.ResultFile))
-	if err != nil || json.Unmarshal(text, &result) != nil {
+	if textfile.ReadJSON(filepath.Join(dir, history.ResultFile), &result) != nil {
 		return was.RecordedAnomaly
 	}
 	violations := result.Foremost(was.Claim)

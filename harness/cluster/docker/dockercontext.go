@@ -3,7 +3,6 @@ package docker
 import (
 	"cmp"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +10,8 @@ import (
 
 	"github.com/cpuguy83/dockercfg"
 	"github.com/moby/moby/client"
+
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // contextVariable names the Docker context to use in place of the current one.
@@ -26,7 +27,7 @@ type dockerContext struct {
 func currentContext() (dockerContext, error) {
 	path, _ := dockercfg.ConfigPath() // Without a home directory, there are no contexts.
 	var config struct{ CurrentContext string }
-	_ = readJSON(path, &config) // A pull reports an unreadable file.
+	_ = textfile.ReadJSON(path, &config) // A pull reports an unreadable file.
 	name := cmp.Or(os.Getenv(contextVariable), config.CurrentContext, "default")
 	if name == "default" {
 		return dockerContext{}, nil
@@ -35,7 +36,7 @@ func currentContext() (dockerContext, error) {
 	var meta struct {
 		Endpoints map[string]struct{ Host string }
 	}
-	if err := readJSON(filepath.Join(store, "meta", id, "meta.json"), &meta); err != nil {
+	if err := textfile.ReadJSON(filepath.Join(store, "meta", id, "meta.json"), &meta); err != nil {
 		return dockerContext{}, fmt.Errorf("cannot read the Docker context %q (see docker context ls): %w", name, err)
 	}
 	found := dockerContext{host: meta.Endpoints["docker"].Host}
@@ -53,12 +54,4 @@ func currentContext() (dockerContext, error) {
 		found.tls = []client.Opt{client.WithTLSClientConfig(files[0], files[1], files[2])}
 	}
 	return found, nil
-}
-
-func readJSON(path string, into any) error {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(text, into)
 }

@@ -38,8 +38,7 @@ func (w *world) recallProbe() {
 		return
 	}
 	var lacks map[cluster.Fault]string
-	content, err := os.ReadFile(path)
-	if err == nil && json.Unmarshal(content, &lacks) == nil {
+	if textfile.ReadJSON(path, &lacks) == nil {
 		w.lacks.Learn(agents.Lacks(cluster.Faults, func(fault cluster.Fault) string { return lacks[fault] }))
 	}
 }

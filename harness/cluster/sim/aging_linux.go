@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/calendar"
 )
@@ -53,11 +54,7 @@ func (s *simulation) LoadDisks(dir string) error {
 		return err
 	}
 	var saved savedDisks
-	text, err := os.ReadFile(filepath.Join(dir, savedFile))
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(text, &saved); err != nil {
+	if err := textfile.ReadJSON(filepath.Join(dir, savedFile), &saved); err != nil {
 		return err
 	}
 	if saved.Postponed > s.postponed {

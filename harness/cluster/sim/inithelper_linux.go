@@ -3,7 +3,6 @@ package sim
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/world/calendar"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
@@ -39,10 +39,7 @@ func init() {
 // serveInit writes the result of the request in a directory. An earlier export stays, because a trial may be using it.
 func serveInit(dir string) error {
 	var request initRequest
-	text, err := os.ReadFile(filepath.Join(dir, initRequestFile))
-	if err == nil {
-		err = json.Unmarshal(text, &request)
-	}
+	err := textfile.ReadJSON(filepath.Join(dir, initRequestFile), &request)
 	var result initResult
 	if err == nil {
 		result.Disk, err = os.MkdirTemp(dir, "disk-")

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
@@ -87,13 +88,7 @@ func (r initRequest) result(ctx context.Context) (result initResult, _ error) {
 		return result, err
 	}
 	defer unlock()
-	read := func() error {
-		text, err := os.ReadFile(filepath.Join(dir, initResultFile))
-		if err != nil {
-			return err
-		}
-		return json.Unmarshal(text, &result)
-	}
+	read := func() error { return textfile.ReadJSON(filepath.Join(dir, initResultFile), &result) }
 	if read() == nil && !slices.ContainsFunc(result.Read, hasChanged) {
 		return result, nil
 	}

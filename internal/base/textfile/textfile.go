@@ -1,10 +1,11 @@
-// Package textfile converts text, as editors and shells save it, to UTF-8, and replaces files atomically.
+// Package textfile converts text, as editors and shells save it, to UTF-8, reads JSON, and replaces files atomically.
 package textfile
 
 import (
 	"bufio"
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -104,4 +105,13 @@ func Replace(path string, content []byte, mode os.FileMode) error {
 		return err
 	}
 	return os.Rename(file.Name(), path)
+}
+
+// ReadJSON decodes a file without checking its version, unlike fileversion.Read.
+func ReadJSON(path string, into any) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
 }

@@ -2,7 +2,6 @@ package worker
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/worlds"
 	"github.com/rashomon-io/rashomon/internal/trial/settings"
@@ -94,11 +94,7 @@ func takeExamination(dir string) (harness.Examination, error) {
 	path := filepath.Join(dir, examinationFile)
 	defer os.Remove(path)
 	var sent sentExamination
-	text, err := os.ReadFile(path)
-	if err == nil {
-		err = json.Unmarshal(text, &sent)
-	}
-	if err != nil {
+	if err := textfile.ReadJSON(path, &sent); err != nil {
 		return harness.Examination{}, fmt.Errorf("read what the worker has found: %w", err)
 	}
 	for i, err := range errorsOf(&sent.Found) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/project"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -90,11 +91,7 @@ func Begin(t testing.TB, hunt bool) (Call, *Assignment) {
 		}
 		return c, &Assignment{Call: c}
 	}
-	encoded, err := os.ReadFile(path)
-	if err == nil {
-		err = json.Unmarshal(encoded, assigned)
-	}
-	if err != nil {
+	if err := textfile.ReadJSON(path, assigned); err != nil {
 		t.Fatalf("%s: %v", Variable, err)
 	}
 	if assigned.Is(c) {

@@ -2,7 +2,6 @@ package fixcheck
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
@@ -20,8 +20,7 @@ import (
 // too. Without a result, that is only the promise that the nodes serve again.
 func Promised(dir string) []string {
 	var result checker.Result
-	text, err := os.ReadFile(filepath.Join(dir, history.ResultFile))
-	if err != nil || json.Unmarshal(text, &result) != nil || len(result.Promises) == 0 {
+	if textfile.ReadJSON(filepath.Join(dir, history.ResultFile), &result) != nil || len(result.Promises) == 0 {
 		return []string{claims.Serves}
 	}
 	return xslices.FilterMap(result.Promises, func(p checker.Promise) (string, bool) {

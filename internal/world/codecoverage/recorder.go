@@ -3,13 +3,14 @@ package codecoverage
 import (
 	"encoding/binary"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // SourcesSuffix is added to the path of an executable to name a JSON object that maps its packages to their directories.
@@ -83,9 +84,7 @@ func (p *program) packages() ([]Package, error) {
 
 // SourceDirs returns the directories of an executable's packages, by import path. It returns nil if they are unknown.
 func SourceDirs(executable string) (dirs map[string]string) {
-	if text, err := os.ReadFile(executable + SourcesSuffix); err == nil {
-		_ = json.Unmarshal(text, &dirs) // a summary says so if it lacks the sources
-	}
+	_ = textfile.ReadJSON(executable+SourcesSuffix, &dirs) // a summary says so if it lacks the sources
 	return dirs
 }
 
