@@ -8,7 +8,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/sparse"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -111,12 +111,7 @@ func (d *disk) copyTo(dir string, patterns []string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for name, file := range d.files {
-		wanted := len(patterns) == 0
-		for _, pattern := range patterns {
-			matches, _ := path.Match(pattern, name)
-			wanted = wanted || matches
-		}
-		if !wanted {
+		if len(patterns) > 0 && !paths.MatchAny(patterns, name) {
 			continue
 		}
 		copied, err := os.Create(filepath.Join(dir, name))

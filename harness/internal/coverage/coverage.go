@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -182,7 +183,7 @@ func describeFiles(activity *history.Activity, disks map[cluster.Node]cluster.Di
 		mayHaveData = mayHaveData || disk.Changed == nil
 		for name, size := range disk.Changed {
 			switch {
-			case path.Ext(name) == ".pid" || strings.HasSuffix(name, cluster.EvidenceSuffix) || matchesAny(logFiles, name):
+			case path.Ext(name) == ".pid" || strings.HasSuffix(name, cluster.EvidenceSuffix) || paths.MatchAny(logFiles, name):
 				others[name], hasLogs = true, true
 			case size == 0:
 				others[name] = true
@@ -200,13 +201,6 @@ func describeFiles(activity *history.Activity, disks map[cluster.Node]cluster.Di
 		activity.NoData, activity.OtherFiles = true, firstPaths(others)
 	}
 	activity.Outside = firstPaths(outside)
-}
-
-func matchesAny(patterns []string, name string) bool {
-	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		matches, _ := path.Match(pattern, name) // the trial has validated the patterns
-		return matches
-	})
 }
 
 func firstPaths(set map[string]bool) []string {

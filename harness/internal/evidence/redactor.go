@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 )
 
@@ -111,10 +112,7 @@ func (r *Redactor) isLog(name string) bool {
 	if top == history.LogsDir {
 		return ofNode || path.Ext(name) == ".log"
 	}
-	return slices.ContainsFunc(r.LogFiles, func(pattern string) bool {
-		matches, _ := path.Match(pattern, within) // The trial has validated it.
-		return matches
-	})
+	return paths.MatchAny(r.LogFiles, within)
 }
 
 func (r *Redactor) mask(root *os.Root, name string) error {

@@ -7,10 +7,10 @@ import (
 	"os"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/paths"
 )
 
 const (
@@ -44,10 +44,7 @@ func (s *Sample) StoredIn(dir string, logFiles []string) bool {
 }
 
 func isDeclaredLog(name string, patterns []string) bool {
-	return strings.HasSuffix(name, cluster.EvidenceSuffix) || slices.ContainsFunc(patterns, func(pattern string) bool {
-		matches, _ := path.Match(pattern, name) // the trial has validated the patterns
-		return matches
-	})
+	return strings.HasSuffix(name, cluster.EvidenceSuffix) || paths.MatchAny(patterns, name)
 }
 
 func mayBeData(name string, content []byte) bool {

@@ -3,12 +3,12 @@ package compose
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/paths"
 )
 
 // addBuild adds the service's build section, if it has one. As under Compose, a service that also names
@@ -47,10 +47,7 @@ func (p *Project) addBuild(service types.ServiceConfig, container *cluster.Conta
 }
 
 func dockerfileOf(config *types.BuildConfig) string {
-	if filepath.IsAbs(config.Dockerfile) {
-		return config.Dockerfile
-	}
-	return filepath.Join(config.Context, config.Dockerfile)
+	return paths.Resolve(config.Context, config.Dockerfile)
 }
 
 // unbuildable returns why the image cannot be built as the section says, or "".

@@ -20,6 +20,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 )
 
@@ -52,10 +53,7 @@ type Config struct {
 
 // Read reads the Compose file. The services that are not nodes become their companions.
 func Read(c Config) (*Project, error) {
-	path := c.File
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(c.Dir, path)
-	}
+	path := paths.Resolve(c.Dir, c.File)
 	from, err := load(path)
 	if err != nil {
 		return nil, err

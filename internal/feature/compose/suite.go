@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -36,10 +36,8 @@ func buildStage(build *types.BuildConfig) string {
 		return ""
 	}
 	text := build.DockerfileInline
-	if name := build.Dockerfile; text == "" {
-		if !filepath.IsAbs(name) {
-			name = filepath.Join(build.Context, cmp.Or(name, "Dockerfile"))
-		}
+	if text == "" {
+		name := paths.Resolve(build.Context, cmp.Or(build.Dockerfile, "Dockerfile"))
 		content, _ := os.ReadFile(name) // A trial reports a missing file.
 		text = string(content)
 	}

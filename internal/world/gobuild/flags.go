@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -34,7 +35,7 @@ func splitDirectory(flags []string) (dir string, rest []string, err error) {
 		if value == "" {
 			return "", nil, errors.New("the build flag -C needs a directory")
 		}
-		dir, flags = within(dir, value), flags[1:]
+		dir, flags = paths.Resolve(dir, value), flags[1:]
 		if !joined {
 			flags = flags[1:]
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/base/paths"
 )
 
 // A source says where a package is found.
@@ -33,21 +34,14 @@ func locate(program cluster.Program) (s source, flags []string, err error) {
 	case pkg == "" || strings.HasPrefix(pkg, "-") || strings.HasSuffix(pkg, "...") || strings.HasSuffix(pkg, "@"):
 		return s, nil, errors.New("expected one package: a directory, an import path, or path@version")
 	case IsDirectory(pkg):
-		s = source{within(dir, pkg), "."}
+		s = source{paths.Resolve(dir, pkg), "."}
 	case strings.Contains(pkg, "@"):
 		return source{"", pkg}, flags, nil
 	default:
 		s = source{dir, pkg}
 	}
-	s.dir, err = filepath.Abs(within(rebuild.StartedIn, s.dir))
+	s.dir, err = filepath.Abs(paths.Resolve(rebuild.StartedIn, s.dir))
 	return s, flags, err
-}
-
-func within(dir, name string) string {
-	if filepath.IsAbs(name) {
-		return name
-	}
-	return filepath.Join(dir, name)
 }
 
 // check returns an error if the go command cannot run in s.dir.
@@ -89,7 +83,7 @@ var (
 // path that is not a major version. For a directory, Name reads the enclosing go.mod.
 func Name(pkg string) string {
 	if IsDirectory(pkg) {
-		pkg = importPath(within(rebuild.StartedIn, pkg))
+		pkg = importPath(paths.Resolve(rebuild.StartedIn, pkg))
 	} else {
 		pkg, _, _ = strings.Cut(pkg, "@")
 	}

@@ -11,6 +11,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/base/paths"
 )
 
 // A module is a module as "go list -json" describes it.
@@ -90,10 +92,7 @@ func (p *production) readDirectives(ctx context.Context, kind, path string) erro
 			p.goVersion = file.Go
 		}
 		for _, r := range file.Replace {
-			r.New.Dir = r.New.Path
-			if !filepath.IsAbs(r.New.Dir) {
-				r.New.Dir = filepath.Join(filepath.Dir(path), r.New.Dir)
-			}
+			r.New.Dir = paths.Resolve(filepath.Dir(path), r.New.Path)
 			p.replace[strings.TrimSuffix(r.Old.Path+"@"+r.Old.Version, "@")] = r.New.source()
 		}
 		for _, m := range file.Exclude {

@@ -10,9 +10,9 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/sparse"
 )
 
@@ -47,10 +47,7 @@ func Into(dir, source string, limit int64, patterns ...string) (*Copy, error) {
 
 // Wants returns whether the copy is to have a file of that slash-separated name.
 func (c *Copy) Wants(name string) bool {
-	return len(c.patterns) == 0 || slices.ContainsFunc(c.patterns, func(pattern string) bool {
-		matched, err := path.Match(pattern, name)
-		return err == nil && matched
-	})
+	return len(c.patterns) == 0 || paths.MatchAny(c.patterns, name)
 }
 
 // AddDir makes a directory, unless the copy has patterns. The name "." stands for the data directory itself.
