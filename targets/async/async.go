@@ -143,12 +143,7 @@ func ask(ctx context.Context, c cluster.Cluster) (map[cluster.Node]status, error
 }
 
 func askOne(ctx context.Context, c cluster.Cluster, node cluster.Node) (status, error) {
-	conn, err := line.Dial(ctx, c, node)
-	if err != nil {
-		return status{}, err
-	}
-	defer conn.Close()
-	reply, err := conn.Call(ctx, "ping", "0", "-")
+	reply, err := line.Ask(ctx, c, node, "ping", "0", "-")
 	if err != nil {
 		return status{}, err
 	}

@@ -157,12 +157,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 // more proposers is no less than the other.
 func leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
 	return consensus.Leader(ctx, c, func(ctx context.Context, c cluster.Cluster, node cluster.Node) (cluster.Node, int64, error) {
-		conn, err := line.Dial(ctx, c, node)
-		if err != nil {
-			return "", 0, err
-		}
-		defer conn.Close()
-		reply, err := conn.Call(ctx, "leader")
+		reply, err := line.Ask(ctx, c, node, "leader")
 		if err != nil || len(reply) != 3 {
 			return "", 0, err
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/targets/internal/consensus"
+	"github.com/rashomon-io/rashomon/targets/internal/line"
 )
 
 // Heartbeats is how a node handles the leader's heartbeats.
@@ -58,7 +59,7 @@ func maintenance(options Options) harness.Maintenance {
 
 // administer sends a request to a node, and returns any reply other than ok as an error.
 func administer(ctx context.Context, c cluster.Cluster, node cluster.Node, request ...string) error {
-	reply, err := ask(ctx, c, node, request...)
+	reply, err := line.Ask(ctx, c, node, request...)
 	if err == nil && reply[0] != "ok" {
 		err = errors.New(strings.TrimPrefix(strings.Join(reply, " "), "failed "))
 	}

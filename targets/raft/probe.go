@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/targets/internal/consensus"
+	"github.com/rashomon-io/rashomon/targets/internal/line"
 )
 
 // progress identifies the commands that a store has applied. It is the first line of a snapshot.
@@ -66,6 +67,6 @@ func (s state) hash() (sum uint64) {
 }
 
 func askState(ctx context.Context, c cluster.Cluster, node cluster.Node) (string, error) {
-	reply, err := ask(ctx, c, node, "state")
+	reply, err := line.Ask(ctx, c, node, "state")
 	return strings.Join(reply, " "), err
 }

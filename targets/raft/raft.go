@@ -136,7 +136,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 	if err != nil {
 		return err
 	}
-	if reply, err := ask(ctx, c, leader, "barrier"); err != nil || reply[0] != "ok" {
+	if reply, err := line.Ask(ctx, c, leader, "barrier"); err != nil || reply[0] != "ok" {
 		return fmt.Errorf("leader %s cannot commit: %v %w", leader, reply, err)
 	}
 	return nil
@@ -149,7 +149,7 @@ func leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
 
 // askLeader returns whom a node believes to be the leader, in which term.
 func askLeader(ctx context.Context, c cluster.Cluster, name cluster.Node) (cluster.Node, int64, error) {
-	reply, err := ask(ctx, c, name, "leader")
+	reply, err := line.Ask(ctx, c, name, "leader")
 	if err != nil {
 		return "", 0, err
 	}
@@ -162,7 +162,7 @@ func askLeader(ctx context.Context, c cluster.Cluster, name cluster.Node) (clust
 
 // tell has the leader change the members.
 func tell(ctx context.Context, c cluster.Cluster, leader cluster.Node, verb string, node cluster.Node) error {
-	reply, err := ask(ctx, c, leader, verb, node)
+	reply, err := line.Ask(ctx, c, leader, verb, node)
 	if err == nil && reply[0] != "ok" {
 		err = errors.New(strings.Join(reply, " "))
 	}
@@ -171,18 +171,9 @@ func tell(ctx context.Context, c cluster.Cluster, leader cluster.Node, verb stri
 
 // members is Target.Members.
 func members(ctx context.Context, c cluster.Cluster, name cluster.Node) ([]cluster.Node, error) {
-	reply, err := ask(ctx, c, name, "members")
+	reply, err := line.Ask(ctx, c, name, "members")
 	if err != nil {
 		return nil, err
 	}
 	return reply[1:], nil
-}
-
-func ask(ctx context.Context, c cluster.Cluster, name cluster.Node, request ...string) ([]string, error) {
-	conn, err := line.Dial(ctx, c, name)
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	return conn.Call(ctx, request...)
 }

@@ -3,10 +3,10 @@ package consensus
 import (
 	"bufio"
 	"context"
-	"fmt"
 	"net"
-	"sync"
 	"time"
+
+	"github.com/rashomon-io/rashomon/targets/internal/line"
 )
 
 // firstByteTimeout bounds how long a connection may say nothing at first.
@@ -20,36 +20,20 @@ const readAhead = 512
 // character comes from a peer (see message.go); all others are clients'. The end of
 // ctx is not an error.
 func sort(ctx context.Context, listener net.Listener, peer, client func(context.Context, net.Conn)) error {
-	var sorters sync.WaitGroup
-	defer sorters.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(ctx, func() { listener.Close() })()
-	for {
-		conn, err := listener.Accept()
+	return line.Accept(ctx, listener, func(ctx context.Context, conn net.Conn) {
+		reader := bufio.NewReaderSize(conn, readAhead)
+		conn.SetReadDeadline(time.Now().Add(firstByteTimeout))
+		first, err := reader.Peek(1)
 		if err != nil {
-			if ctx.Err() != nil {
-				return nil
-			}
-			return fmt.Errorf("serving %s: %w", listener.Addr(), err)
+			return
 		}
-		sorters.Go(func() {
-			defer conn.Close()
-			defer context.AfterFunc(ctx, func() { conn.Close() })()
-			reader := bufio.NewReaderSize(conn, readAhead)
-			conn.SetReadDeadline(time.Now().Add(firstByteTimeout))
-			first, err := reader.Peek(1)
-			if err != nil {
-				return
-			}
-			conn.SetReadDeadline(time.Time{})
-			serve := client
-			if first[0] < ' ' {
-				serve = peer
-			}
-			serve(ctx, peekedConn{conn, reader})
-		})
-	}
+		conn.SetReadDeadline(time.Time{})
+		serve := client
+		if first[0] < ' ' {
+			serve = peer
+		}
+		serve(ctx, peekedConn{conn, reader})
+	})
 }
 
 // A peekedConn has not lost the byte that told who is calling.

@@ -50,12 +50,7 @@ func Ready(ctx context.Context, c cluster.Cluster) error {
 }
 
 func ping(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
-	conn, err := Dial(ctx, c, node)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	_, err = conn.Call(ctx, "ping")
+	_, err := Ask(ctx, c, node, "ping")
 	return err
 }
 

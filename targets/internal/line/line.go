@@ -50,6 +50,16 @@ func Dial(ctx context.Context, c cluster.Cluster, node cluster.Node) (*Conn, err
 	return New(conn), nil
 }
 
+// Ask sends one request to a node, on a connection of its own.
+func Ask(ctx context.Context, c cluster.Cluster, node cluster.Node, request ...string) ([]string, error) {
+	conn, err := Dial(ctx, c, node)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return conn.Call(ctx, request...)
+}
+
 // DialPeer connects one node to another.
 func DialPeer(ctx context.Context, e cluster.Env, peer cluster.Node) (*Conn, error) {
 	conn, err := e.Network.Dial(ctx, e.Place.Peers[peer])
@@ -129,6 +139,11 @@ func (c *Conn) Call(ctx context.Context, words ...string) ([]string, error) {
 // until ctx ends or accepting fails. It closes the listener and every connection,
 // and returns when the last handle has. The end of ctx is not an error.
 func Serve(ctx context.Context, listener net.Listener, handle func(context.Context, *Conn)) error {
+	return Accept(ctx, listener, func(ctx context.Context, conn net.Conn) { handle(ctx, New(conn)) })
+}
+
+// Accept is like Serve for connections of any protocol.
+func Accept(ctx context.Context, listener net.Listener, handle func(context.Context, net.Conn)) error {
 	var handlers sync.WaitGroup
 	defer handlers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -149,7 +164,7 @@ func Serve(ctx context.Context, listener net.Listener, handle func(context.Conte
 		handlers.Go(func() {
 			defer conn.Close()
 			defer context.AfterFunc(ctx, func() { conn.Close() })()
-			handle(ctx, New(conn))
+			handle(ctx, conn)
 		})
 	}
 }
