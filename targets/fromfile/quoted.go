@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	templateparse "text/template/parse"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // testFunctions are the template functions with which an answer looks for a message or a code.
@@ -24,36 +26,14 @@ func (s *step) quotedErrors() (patterns []*regexp.Regexp) {
 
 // quotedIn returns the patterns of the constants that the tests below a node look for.
 func quotedIn(node templateparse.Node) (patterns []*regexp.Regexp) {
-	var children []templateparse.Node
-	switch node := node.(type) {
-	case *templateparse.ListNode:
-		if node != nil {
-			children = node.Nodes
-		}
-	case *templateparse.ActionNode:
-		children = []templateparse.Node{node.Pipe}
-	case *templateparse.IfNode:
-		children = []templateparse.Node{node.Pipe, node.List, node.ElseList}
-	case *templateparse.WithNode:
-		children = []templateparse.Node{node.Pipe, node.List, node.ElseList}
-	case *templateparse.RangeNode:
-		children = []templateparse.Node{node.Pipe, node.List, node.ElseList}
-	case *templateparse.PipeNode:
-		for _, command := range node.Cmds {
-			children = append(children, command)
-		}
-	case *templateparse.CommandNode:
-		children = node.Args
+	if node, ok := node.(*templateparse.CommandNode); ok {
 		for _, argument := range node.Args[1:] {
 			if pattern := patternOf(node.Args[0].String(), argument); pattern != nil {
 				patterns = append(patterns, pattern)
 			}
 		}
 	}
-	for _, child := range children {
-		patterns = append(patterns, quotedIn(child)...)
-	}
-	return patterns
+	return append(patterns, xslices.FlatMap(childrenOf(node), quotedIn)...)
 }
 
 // patternOf returns a pattern for the argument of a test, or nil if that is no constant that could identify an error.

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 )
 
@@ -145,37 +146,36 @@ func (f *file) needsAddresses(r role) string {
 
 // fieldsIn returns the first name of every field chain in a template, such as Ports for .Ports.db.
 func fieldsIn(node tree.Node) (names []string) {
-	var children []tree.Node
 	switch n := node.(type) {
 	case *tree.FieldNode:
 		return n.Ident[:1]
 	case *tree.VariableNode:
 		return n.Ident[1:min(2, len(n.Ident))]
-	case *tree.ListNode:
-		if n != nil {
-			children = n.Nodes
-		}
-	case *tree.PipeNode:
-		if n != nil {
-			for _, command := range n.Cmds {
-				children = append(children, command.Args...)
-			}
-		}
 	case *tree.ChainNode:
-		children = []tree.Node{n.Node}
-	case *tree.ActionNode:
-		children = []tree.Node{n.Pipe}
+		return fieldsIn(n.Node)
 	case *tree.TemplateNode:
-		children = []tree.Node{n.Pipe}
+		return fieldsIn(n.Pipe)
+	}
+	return xslices.FlatMap(childrenOf(node), fieldsIn)
+}
+
+// childrenOf returns the parts of a template's list, pipeline, command, action or branch.
+func childrenOf(node tree.Node) []tree.Node {
+	switch n := node.(type) {
+	case *tree.ListNode:
+		return valueOf(n).Nodes
+	case *tree.PipeNode:
+		return xslices.Map(valueOf(n).Cmds, func(command *tree.CommandNode) tree.Node { return command })
+	case *tree.CommandNode:
+		return n.Args
+	case *tree.ActionNode:
+		return []tree.Node{n.Pipe}
 	case *tree.IfNode:
-		children = []tree.Node{n.Pipe, n.List, n.ElseList}
+		return []tree.Node{n.Pipe, n.List, n.ElseList}
 	case *tree.RangeNode:
-		children = []tree.Node{n.Pipe, n.List, n.ElseList}
+		return []tree.Node{n.Pipe, n.List, n.ElseList}
 	case *tree.WithNode:
-		children = []tree.Node{n.Pipe, n.List, n.ElseList}
+		return []tree.Node{n.Pipe, n.List, n.ElseList}
 	}
-	for _, child := range children {
-		names = append(names, fieldsIn(child)...)
-	}
-	return names
+	return nil
 }
