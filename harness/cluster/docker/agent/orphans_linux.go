@@ -3,14 +3,15 @@ package agent
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/netip"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 const (
@@ -72,27 +73,10 @@ func socketAddress(address netip.AddrPort) *unix.SockaddrInet4 {
 
 // connections returns those that may still send something.
 func connections() ([]connection, error) {
-	var open []connection
-	for _, path := range []string{"/proc/net/tcp", "/proc/net/tcp6"} { // IPv6 sockets also carry IPv4
-		table, err := os.ReadFile(path)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
-		}
-		open = append(open, parseConnections(string(table))...)
-	}
-	return open, nil
-}
-
-func parseConnections(table string) (open []connection) {
-	for line := range strings.Lines(table) {
-		fields := strings.Fields(line) // slot, local address, remote address, state, …
-		if len(fields) < 4 || !slices.Contains(sendingStates, fields[3]) {
-			continue
-		}
-		c := connection{parseSocketAddress(fields[1]), parseSocketAddress(fields[2])}
-		if remote := c.remote.Addr(); c.local.Addr().Is4() && remote.Is4() && !remote.IsLoopback() && remote != c.local.Addr() {
-			open = append(open, c)
-		}
-	}
-	return open
+	sockets, err := proc.Sockets()
+	return xslices.FilterMap(sockets, func(s proc.Socket) (connection, bool) {
+		local, remote := s.Local.Addr(), s.Remote.Addr()
+		toOtherHost := local.Is4() && remote.Is4() && !remote.IsLoopback() && remote != local
+		return connection{s.Local, s.Remote}, toOtherHost && slices.Contains(sendingStates, s.State)
+	}), err
 }

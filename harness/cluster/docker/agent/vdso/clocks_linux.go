@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
 )
 
 // initialNamespace is the machine's own PID namespace, by its constant inode.
@@ -188,19 +189,12 @@ func readClock(id int32) (time.Duration, error) {
 // Lacks returns why clock faults are impossible here, in a line that says what
 // would help; or nothing.
 func Lacks() string {
-	status, err := os.ReadFile("/proc/self/status")
-	if err != nil {
+	if _, err := os.Stat("/proc/self/status"); err != nil {
 		return "clock faults need /proc: " + err.Error()
 	}
-	for line := range strings.Lines(string(status)) {
-		hex, found := strings.CutPrefix(line, "CapEff:")
-		if !found {
-			continue
-		}
-		capabilities, err := strconv.ParseUint(strings.TrimSpace(hex), 16, 64)
-		if err == nil && capabilities&(1<<unix.CAP_SYS_PTRACE) == 0 {
-			return "clock faults need the SYS_PTRACE capability, even as root"
-		}
+	capabilities, err := strconv.ParseUint(proc.Status(os.Getpid(), "CapEff"), 16, 64)
+	if err == nil && capabilities&(1<<unix.CAP_SYS_PTRACE) == 0 {
+		return "clock faults need the SYS_PTRACE capability, even as root"
 	}
 	if scope, _ := os.ReadFile("/proc/sys/kernel/yama/ptrace_scope"); strings.TrimSpace(string(scope)) == "3" {
 		return "clock faults need ptrace, which is disabled on this host until it reboots (kernel.yama.ptrace_scope=3)"

@@ -1,0 +1,23 @@
+package proc
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+)
+
+func TestParseSocket(t *testing.T) {
+	const table = `  sl  local_address rem_address   st tx_queue rx_queue
+   0: 0100007F:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 100
+   1: 020012AC:1B58 030012AC:9C40 01 00000000:00000000 00:00000000 00000000 0 0 101
+   2: 00000000000000000000000000000000:0050 00000000000000000000000000000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 102
+   3: 0000000000000000FFFF00000100007F:0051 00000000000000000000000000000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 103
+   4: nonsense 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 104
+`
+	const want = "[{127.0.0.1:8080 0.0.0.0:0 0A 100} {172.18.0.2:7000 172.18.0.3:40000 01 101} {[::]:80 [::]:0 0A 102} {127.0.0.1:81 [::]:0 0A 103}]"
+	if got := fmt.Sprint(xslices.FilterMap(strings.Split(table, "\n"), parseSocket)); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
