@@ -153,3 +153,17 @@ func Remove(path string) bool {
 	defer file.Close()
 	return unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil && os.RemoveAll(path) == nil
 }
+
+// Dirs lists the directories in root, the most recently used first.
+func Dirs(root string) (dirs []string) {
+	all, _ := os.ReadDir(root)
+	infos := xslices.FilterMap(all, func(entry os.DirEntry) (os.FileInfo, bool) {
+		info, err := entry.Info()
+		return info, err == nil && info.IsDir()
+	})
+	slices.SortFunc(infos, func(a, b os.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
+	for _, info := range infos {
+		dirs = append(dirs, filepath.Join(root, info.Name()))
+	}
+	return dirs
+}

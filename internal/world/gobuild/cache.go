@@ -8,13 +8,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/usercache"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
 
@@ -188,14 +186,9 @@ func (c *cache) store(output, name string) (string, error) {
 
 // trim removes the directories in parent that no process holds, except the most recently used.
 func trim(parent string, kept int) {
-	entries, _ := os.ReadDir(parent)
-	infos := xslices.FilterMap(entries, func(entry os.DirEntry) (os.FileInfo, bool) {
-		info, err := entry.Info()
-		return info, err == nil
-	})
-	slices.SortFunc(infos, func(a, b os.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
-	for _, info := range infos[min(kept, len(infos)):] {
-		usercache.Remove(filepath.Join(parent, info.Name()))
+	dirs := usercache.Dirs(parent)
+	for _, dir := range dirs[min(kept, len(dirs)):] {
+		usercache.Remove(dir)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,7 +18,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/usercache"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // An entry of the cache is a directory with numbered files and an index, which is written last. Its name
@@ -110,7 +108,7 @@ func store(ctx context.Context, root string, engine Engine, image Image) (string
 	defer unlock()
 	defer trim(root)
 	prefix := filepath.Join(root, digest(indexVersion+image.ID))
-	for _, dir := range entries(root) {
+	for _, dir := range usercache.Dirs(root) {
 		if !strings.HasPrefix(dir, prefix) {
 			continue
 		}
@@ -131,23 +129,9 @@ func store(ctx context.Context, root string, engine Engine, image Image) (string
 	return dir, os.WriteFile(filepath.Join(dir, indexName), encode(&image), 0o444)
 }
 
-// entries lists the entries, the most recently used first.
-func entries(root string) (dirs []string) {
-	all, _ := os.ReadDir(root)
-	infos := xslices.FilterMap(all, func(entry os.DirEntry) (os.FileInfo, bool) {
-		info, err := entry.Info()
-		return info, err == nil && info.IsDir()
-	})
-	slices.SortFunc(infos, func(a, b os.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
-	for _, info := range infos {
-		dirs = append(dirs, filepath.Join(root, info.Name()))
-	}
-	return dirs
-}
-
 // trim removes the entries without an index, unless a process holds them.
 func trim(root string) {
-	for _, dir := range entries(root) {
+	for _, dir := range usercache.Dirs(root) {
 		if _, err := os.Stat(filepath.Join(dir, indexName)); err != nil {
 			usercache.Remove(dir)
 		}

@@ -151,8 +151,8 @@ func TestInterruptionThenConcurrentCalls(t *testing.T) {
 	t.Setenv(engineVariable, "stuck")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if _, err := Get(ctx, cluster.Container{Image: "9"}, nil, func(string) { cancel() }); !errors.Is(err, context.Canceled) || entries(root) != nil {
-		t.Fatalf("got %v and the entries %q", err, entries(root))
+	if _, err := Get(ctx, cluster.Container{Image: "9"}, nil, func(string) { cancel() }); !errors.Is(err, context.Canceled) || usercache.Dirs(root) != nil {
+		t.Fatalf("got %v and the entries %q", err, usercache.Dirs(root))
 	}
 	t.Setenv(engineVariable, "")
 	var calls sync.WaitGroup
@@ -181,7 +181,7 @@ func TestTrimKeepsWhatIsInUse(t *testing.T) {
 	}
 	_, err := store(t.Context(), root, fake(func(string) {}), Image{ID: "2"})
 	must(t, err)
-	if left := entries(root); slices.Contains(left, unused) || !slices.Contains(left, used) {
+	if left := usercache.Dirs(root); slices.Contains(left, unused) || !slices.Contains(left, used) {
 		t.Errorf("got the entries %q", left)
 	}
 }
