@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
@@ -53,11 +54,7 @@ func search(ctx context.Context, request protocol.Request) (response protocol.Re
 func add(ctx context.Context, response *protocol.Response, result hunt.Result) error {
 	response.Trials += result.Trials
 	response.Summary += result.Summary()
-	for _, reasons := range []map[string]int{result.Undecided, result.NotRun} {
-		for _, seeds := range reasons {
-			response.Inconclusive += seeds
-		}
-	}
+	response.Inconclusive += frequency.Total(result.Undecided) + frequency.Total(result.NotRun)
 	var examples []hunt.Example
 	for _, finding := range result.Findings { // the targets' claims allow no anomaly
 		response.Violations += finding.Seeds

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/persistence"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
@@ -229,12 +230,7 @@ func (l *Load) Finished() bool {
 
 // Pending returns the number of operations that are waiting for their answers.
 func (l *Load) Pending() (count int64) {
-	for _, s := range l.seats {
-		if s.calling.Load() {
-			count++
-		}
-	}
-	return count
+	return int64(xslices.Count(l.seats, func(s *seat) bool { return s.calling.Load() }))
 }
 
 // minThrottledRate is the rate below which Throttle does not lower the load.

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // This file locates a jump of the probability of failure by probabilistic bisection (Horstein, "Sequential transmission
@@ -84,12 +86,7 @@ func priorBy(at, end time.Duration) float64 {
 }
 
 func countFailed(samples []sample) (failed int) {
-	for _, s := range samples {
-		if s.failed {
-			failed++
-		}
-	}
-	return failed
+	return xslices.Count(samples, func(s sample) bool { return s.failed })
 }
 
 // quantile returns the time before which the jump lies with the given probability.

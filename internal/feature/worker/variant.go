@@ -5,6 +5,7 @@ import (
 	"debug/buildinfo"
 	"io"
 	"runtime"
+	"runtime/debug"
 	"slices"
 
 	"github.com/goccy/go-yaml"
@@ -12,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/internal/world/slim"
 )
@@ -66,15 +68,10 @@ func partsOfKeys(value any) (parts []slim.Part) {
 // variantOf returns the variant of a worker's executable.
 func variantOf(path string) (string, error) {
 	info, err := buildinfo.ReadFile(path)
-	if err != nil {
+	if err != nil || info.Path != slim.Package {
 		return "", err
 	}
-	for _, setting := range info.Settings {
-		if info.Path == slim.Package && setting.Key == "-tags" {
-			return setting.Value, nil
-		}
-	}
-	return "", nil
+	return xslices.Find(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "-tags" }).Value, nil
 }
 
 // buildVariant builds a worker with the patched runtime and further flags of go build, and returns its path.

@@ -177,9 +177,7 @@ func (k *Keys) failsEverywhere(f *failingKey, interval time.Duration) bool {
 
 // sorted returns the failing keys of a class, the one that began first at the front.
 func (k *Keys) sorted(class serving.Class) (all []*failingKey) {
-	for _, f := range k.failing[class] {
-		all = append(all, f)
-	}
+	all = slices.Collect(maps.Values(k.failing[class]))
 	slices.SortFunc(all, func(a, b *failingKey) int { return a.compare(b.KeyOutage) })
 	return all
 }

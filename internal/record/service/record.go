@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
@@ -220,10 +221,7 @@ type Requests struct {
 
 // Count returns the number of requests. Answers that are less than 2 ms apart count as one.
 func (q Requests) Count() (count int) {
-	for _, replies := range q.Replies {
-		count += replies
-	}
-	return count
+	return xslices.Total(q.Replies[:])
 }
 
 // Served reports whether any request was.

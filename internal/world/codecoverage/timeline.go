@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // NumSlots is the number of intervals into which a [Timeline] divides a run. The last one has no end.
@@ -52,10 +54,7 @@ func (s *Slots) AddAll(other Slots) {
 
 // Count returns the number of slots in the set.
 func (s *Slots) Count() (count int) {
-	for _, word := range s {
-		count += bits.OnesCount64(word)
-	}
-	return count
+	return xslices.Sum(s[:], bits.OnesCount64)
 }
 
 // Until returns the slots of the set up to and including the given one.

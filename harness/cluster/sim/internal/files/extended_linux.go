@@ -64,10 +64,7 @@ func (e Extended) Remove(name string) error {
 
 func (e Extended) replace(name string, by ...attribute) error {
 	all := append(xslices.Filter(e.node.attributes, func(a attribute) bool { return a.name != name }), by...)
-	size := 0
-	for _, a := range all {
-		size += len(a.name) + len(a.value)
-	}
+	size := xslices.Sum(all, func(a attribute) int { return len(a.name) + len(a.value) })
 	if size > blockSize {
 		return unix.ENOSPC
 	}

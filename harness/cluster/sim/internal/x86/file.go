@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sort"
 	"unsafe"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A File is an ELF file in memory. Unlike package debug/elf, it copies nothing and uses no reflection, whose caches would
@@ -91,17 +93,7 @@ func (f *File) functionStart(offset uint64) (start uint64, found bool) {
 
 // code returns the parts of the file that hold instructions.
 func (f *File) code() (parts []elf.Section64) {
-	for _, s := range f.sections {
-		if elf.SectionFlag(s.Flags)&elf.SHF_EXECINSTR != 0 {
-			parts = append(parts, s)
-		}
-	}
-	for _, s := range f.Segments {
-		if f.sections == nil && elf.ProgType(s.Type) == elf.PT_LOAD && elf.ProgFlag(s.Flags)&elf.PF_X != 0 {
-			parts = append(parts, elf.Section64{Off: s.Off, Size: s.Filesz})
-		}
-	}
-	return parts
+	return xslices.Filter(f.sections, func(s elf.Section64) bool { return elf.SectionFlag(s.Flags)&elf.SHF_EXECINSTR != 0 })
 }
 
 // Varying returns the instructions that have a Kind.
