@@ -49,26 +49,13 @@ func newRequestLine(from text) (requestLine, error) {
 }
 
 // eachOutput calls visit for each action that prints a value.
-func eachOutput(list *syntax.ListNode, visit func(*syntax.ActionNode)) {
-	if list == nil {
+func eachOutput(node syntax.Node, visit func(*syntax.ActionNode)) {
+	if action, ok := node.(*syntax.ActionNode); ok && len(action.Pipe.Decl) == 0 {
+		visit(action)
 		return
 	}
-	for _, node := range list.Nodes {
-		var branch syntax.BranchNode
-		switch node := node.(type) {
-		case *syntax.ActionNode:
-			if len(node.Pipe.Decl) == 0 {
-				visit(node)
-			}
-		case *syntax.IfNode:
-			branch = node.BranchNode
-		case *syntax.RangeNode:
-			branch = node.BranchNode
-		case *syntax.WithNode:
-			branch = node.BranchNode
-		}
-		eachOutput(branch.List, visit)
-		eachOutput(branch.ElseList, visit)
+	for _, child := range childrenOf(node) {
+		eachOutput(child, visit)
 	}
 }
 
