@@ -3,13 +3,12 @@ package netns
 import (
 	"context"
 	"fmt"
+	"io"
 	"net"
-	"os"
 	"sync"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/localport"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
@@ -20,7 +19,7 @@ type forward struct {
 	destination string // in the cluster's network
 	from        *Network
 	door        *proxy.Door
-	reservation *os.File
+	reservation io.Closer
 }
 
 // An endpoint is a node's port. The main port has no name.
@@ -55,7 +54,7 @@ func (c *namespaces) forwardFrom(network *Network) error {
 			destinations[port] = addresses.Public
 		}
 		for port, destination := range destinations {
-			address, reservation, err := reservePort()
+			address, reservation, err := localport.Reserve()
 			if err != nil {
 				return fmt.Errorf("reserve a loopback port for %s: %w", name, err)
 			}
@@ -72,28 +71,6 @@ func (c *namespaces) forwardFrom(network *Network) error {
 func (f *forward) close() {
 	forwards.Delete(f.address)
 	f.reservation.Close()
-}
-
-// reservePort binds a socket to a free loopback port without listening. Connections are refused, and the
-// kernel assigns the port to no other socket, but a listener with SO_REUSEADDR can share it.
-func reservePort() (address string, reservation *os.File, err error) {
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return "", nil, err
-	}
-	reservation = os.NewFile(uintptr(fd), "port reservation")
-	var bound unix.Sockaddr
-	if err = unix.Bind(fd, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}); err == nil {
-		err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
-	}
-	if err == nil {
-		bound, err = unix.Getsockname(fd)
-	}
-	if err != nil {
-		reservation.Close()
-		return "", nil, err
-	}
-	return fmt.Sprintf("127.0.0.1:%d", bound.(*unix.SockaddrInet4).Port), reservation, nil
 }
 
 func (c *namespaces) Address(name cluster.Node) string { return c.PortAddress(name, "") }
