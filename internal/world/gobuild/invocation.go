@@ -9,12 +9,6 @@ func Inherited() string { return os.Getenv(invocationVariable) }
 // they record other things that they build only once. Like [Executable], it keeps go test from caching
 // the result of the running test.
 func Invocation() (string, error) {
-	built.Lock()
-	defer built.Unlock()
 	disableTestCache()
-	c, err := openCache()
-	if err != nil {
-		return "", err
-	}
-	return c.invocation, nil
+	return SharedDir()
 }

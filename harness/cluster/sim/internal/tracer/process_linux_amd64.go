@@ -86,7 +86,7 @@ func (p *process) selects(pid int, other *process) bool {
 	return pid == other.pid || pid == -1 && other != p || cmp.Or(-pid, p.pgid) == other.pgid
 }
 
-func (t *thread) sysSchedYield() result { return t.inVain(0) }
+func (t *thread) sysSchedYield() result { return t.await(condition{signals: uninterruptible}) }
 func (t *thread) sysFork() result       { return t.sysClone(0, 0, 0, 0, 0) }
 func (t *thread) sysVfork() result      { return t.sysClone(unix.CLONE_VM|unix.CLONE_VFORK, 0, 0, 0, 0) }
 

@@ -191,11 +191,6 @@ func (t *thread) backOff() {
 	t.hold(min(time.Duration(max(t.polls-free, 0))*step, longest))
 }
 
-// inVain finishes a call that has found nothing to do.
-func (t *thread) inVain(r result) result {
-	return t.await(condition{timeout: r, signals: uninterruptible})
-}
-
 // delay holds a thread before a call, if a random delay is due. Otherwise no timer could fire and no message arrive between two
 // calls of a thread.
 func (t *thread) delay() bool {
