@@ -202,7 +202,12 @@ func (r *Runner) Play(ctx context.Context, d *drivers.Driver) {
 }
 
 // Health returns the plan's health check of a node, or nil.
-func (r *Runner) Health(node cluster.Node) func(context.Context) error { return r.plan.Health[node] }
+func (r *Runner) Health(node cluster.Node) func(context.Context) error {
+	if r.plan.Recovered != nil && r.plan.Load == nil {
+		return r.plan.Recovered
+	}
+	return r.plan.Health[node]
+}
 
 // Describe counts the runs so far. It may be called at any time.
 func (r *Runner) Describe() string {
