@@ -16,17 +16,9 @@ type progressClock struct{ due atomic.Bool }
 // start must be called outside the simulation.
 func (c *progressClock) start() (stop func()) {
 	const refresh = 500 * time.Millisecond
-	timer := time.NewTimer(progressEvery)
 	return concurrently.Start(context.Background(), func(ctx context.Context) {
-		defer timer.Stop()
-		for {
-			select {
-			case <-timer.C:
-				c.due.Store(true)
-				timer.Reset(refresh)
-			case <-ctx.Done():
-				return
-			}
+		for wait := progressEvery; concurrently.Sleep(ctx, wait); wait = refresh {
+			c.due.Store(true)
 		}
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
@@ -90,18 +91,11 @@ func (s *server) monitor(ctx context.Context) {
 	for _, peer := range s.others {
 		loops.Go(func() { s.watch(ctx, peer) })
 	}
-	tick := time.NewTicker(electEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			if epoch, stand := s.stands(); stand {
-				s.campaign(ctx, epoch)
-			}
+	concurrently.Every(ctx, electEvery, func() {
+		if epoch, stand := s.stands(); stand {
+			s.campaign(ctx, epoch)
 		}
-	}
+	})
 }
 
 // watch pings a peer, and dials anew whenever it does not answer in time.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 )
 
@@ -121,10 +122,7 @@ func (s *server) follow(ctx context.Context) {
 			s.log.Printf("stream from %s of epoch %d, retrying: %v", primary, epoch, err)
 		}
 		failed = err != nil
-		select {
-		case <-ctx.Done():
-		case <-time.After(retryAfter):
-		}
+		concurrently.Sleep(ctx, retryAfter)
 	}
 }
 

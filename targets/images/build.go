@@ -23,6 +23,8 @@ import (
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
+
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -235,8 +237,6 @@ func load(ctx context.Context, engine *client.Client, tar io.Reader, d Definitio
 // that want the same image. The lock is an address in Linux's abstract socket
 // name space: it vanishes with its process, and leaves no file.
 func lock(ctx context.Context, say func(string)) (io.Closer, error) {
-	poll := time.NewTicker(pollEvery)
-	defer poll.Stop()
 	for told := false; ; told = true {
 		held, err := net.Listen("unix", "@io.rashomon.images")
 		if !errors.Is(err, syscall.EADDRINUSE) {
@@ -245,9 +245,7 @@ func lock(ctx context.Context, say func(string)) (io.Closer, error) {
 		if !told {
 			say("waiting for another image build to finish")
 		}
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, pollEvery) {
 			return nil, context.Cause(ctx)
 		}
 	}

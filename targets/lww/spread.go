@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 )
 
@@ -80,22 +81,15 @@ func (s *server) repair(ctx context.Context) {
 	if len(s.others) == 0 {
 		return
 	}
-	tick := time.NewTicker(repairEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			peer := s.others[rand.N(len(s.others))]
-			calling, cancel := context.WithTimeout(ctx, callTimeout)
-			received, sent, err := s.compareWith(calling, peer)
-			cancel()
-			if err == nil && received+sent > manyMissed {
-				s.log.Printf("anti-entropy with %s: %d entries received, %d sent", peer, received, sent)
-			}
+	concurrently.Every(ctx, repairEvery, func() {
+		peer := s.others[rand.N(len(s.others))]
+		calling, cancel := context.WithTimeout(ctx, callTimeout)
+		received, sent, err := s.compareWith(calling, peer)
+		cancel()
+		if err == nil && received+sent > manyMissed {
+			s.log.Printf("anti-entropy with %s: %d entries received, %d sent", peer, received, sent)
 		}
-	}
+	})
 }
 
 // manyMissed is how many entries are more than what is just on its way.

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 const (
@@ -53,12 +54,7 @@ func (c *client) Dequeue(ctx context.Context, name string) (element int64, found
 }
 
 // pause gives servers some time.
-func pause(ctx context.Context) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(10 * time.Millisecond):
-	}
-}
+func pause(ctx context.Context) { concurrently.Sleep(ctx, 10*time.Millisecond) }
 
 // next returns a message, or nil if the queue has none.
 func (c *client) next(ctx context.Context, consumer string) (*nats.Msg, error) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 )
 
@@ -61,10 +62,8 @@ func insist(ctx context.Context, peer *line.Peer, request []string) []string {
 		if reply, err := peer.Call(ctx, request...); err == nil {
 			return reply
 		}
-		select {
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, wait) {
 			return nil
-		case <-time.After(wait):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
@@ -58,16 +59,9 @@ func run(ctx context.Context, listener net.Listener, e cluster.Env, chosen strin
 
 // ping has a peer show that it is there, until ctx ends.
 func ping(ctx context.Context, peer *line.Peer) {
-	tick := time.NewTicker(pingEvery)
-	defer tick.Stop()
-	for {
-		insist(ctx, peer, []string{"ping"})
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-	}
+	once := func() { insist(ctx, peer, []string{"ping"}) }
+	once()
+	concurrently.Every(ctx, pingEvery, once)
 }
 
 // serve answers one connection, of a client or a peer.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/targets/internal/commitment"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
@@ -121,10 +122,8 @@ func (s *server) tell(ctx context.Context, name string, participants []cluster.N
 		if len(participants) == 0 {
 			break
 		}
-		select {
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, patience) {
 			return
-		case <-time.After(patience):
 		}
 	}
 	s.Log(name, "ended")

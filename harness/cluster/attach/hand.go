@@ -160,8 +160,6 @@ func (h *hand) await(ctx context.Context, name cluster.Node, want bool) error {
 	if len(h.of.Runs) == 0 {
 		return nil
 	}
-	poll := time.NewTicker(pollEvery)
-	defer poll.Stop()
 	var why error
 	for {
 		runs, err := h.runs(ctx, name)
@@ -175,9 +173,7 @@ func (h *hand) await(ctx context.Context, name cluster.Node, want bool) error {
 		if why == nil || ctx.Err() == nil { // an answer that was cut short says less than the one before
 			why = err
 		}
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, pollEvery) {
 			return fmt.Errorf("%w after %v", why, CommandTimeout)
 		}
 	}

@@ -47,8 +47,6 @@ func (s session) name(what string) string { return "rashomon-" + string(s) + "-"
 // as long as patience says: an engine may be about to make something for a harness that
 // has been killed meanwhile. If ctx ends before, the error says what is left.
 func (e *engine) remove(ctx context.Context, s session, patience time.Duration) error {
-	retry := time.NewTicker(50 * time.Millisecond)
-	defer retry.Stop()
 	for last := time.Now(); ; {
 		left, err := e.removeOnce(ctx, s)
 		if left > 0 || err != nil {
@@ -56,9 +54,7 @@ func (e *engine) remove(ctx context.Context, s session, patience time.Duration) 
 		} else if time.Since(last) >= patience {
 			return e.removeImages(ctx, s)
 		}
-		select {
-		case <-retry.C:
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, 50*time.Millisecond) {
 			return fmt.Errorf("could not remove all containers, networks and volumes; see `docker ps -a --filter label=%s=%s`: %w",
 				sessionLabel, s, errors.Join(err, ctx.Err()))
 		}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // New returns a command in a process group of its own, so that compilers and linkers are killed
@@ -31,14 +33,8 @@ func Env(ctx context.Context, name string) string {
 // RemoveWork removes a directory in which the go command has built. After an interrupted build,
 // killed compilers may still finish a system call there, so it tries for ten seconds.
 func RemoveWork(work string) {
-	again, end := time.NewTicker(10*time.Millisecond), time.After(10*time.Second)
-	defer again.Stop()
-	for os.RemoveAll(work) != nil {
-		select {
-		case <-again.C:
-		case <-end:
-			return
-		}
+	for end := time.Now().Add(10 * time.Second); os.RemoveAll(work) != nil && time.Now().Before(end); {
+		time.Sleep(10 * time.Millisecond)
 	}
 }
 
@@ -52,8 +48,6 @@ func Lock(ctx context.Context, path string) (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	again := time.NewTicker(LockEvery)
-	defer again.Stop()
 	for {
 		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 		switch err {
@@ -64,9 +58,7 @@ func Lock(ctx context.Context, path string) (unlock func(), err error) {
 			file.Close()
 			return nil, os.NewSyscallError("flock", err)
 		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
+		if !concurrently.Sleep(ctx, LockEvery) {
 			file.Close()
 			return nil, ctx.Err()
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
@@ -107,21 +108,14 @@ func (n *Node) Log(name, format string, values ...any) {
 
 // watch has transactions resolved of which nothing is heard.
 func (n *Node) watch(ctx context.Context) {
-	tick := time.NewTicker(n.patience / 4)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	concurrently.Every(ctx, n.patience/4, func() {
 		var resolving sync.WaitGroup
 		for _, t := range n.silent(n.patience) {
 			n.Log(t.Name, "in doubt: no word from %s", t.Coordinator)
 			resolving.Go(func() { n.protocol.Resolve(ctx, t) })
 		}
 		resolving.Wait()
-	}
+	})
 }
 
 func (n *Node) answer(ctx context.Context, request []string) string {

@@ -2,11 +2,13 @@ package node
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"os"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // evidenceTail bounds the length of a line in an evidence file, in bytes.
@@ -22,7 +24,7 @@ func OpenEvidence(disk cluster.Disk, name string) (*Log, int64, error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	l := &Log{disk: disk, name: name, file: file, limit: maxLines, stop: make(chan struct{})}
+	l := &Log{disk: disk, name: name, file: file, limit: maxLines}
 	size, err := endOfLastLine(file)
 	if err == nil {
 		err = l.resumeAt(size)
@@ -31,7 +33,7 @@ func OpenEvidence(disk cluster.Disk, name string) (*Log, int64, error) {
 		file.Close()
 		return nil, 0, fmt.Errorf("%s: %w", name, err)
 	}
-	l.stopped.Go(l.syncNowAndThen)
+	l.stop = concurrently.Start(context.Background(), l.syncNowAndThen)
 	return l, size, nil
 }
 

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bufio"
+	"context"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // syncEvery is how long an appended line may wait for its fsync, if nobody calls
@@ -30,10 +32,9 @@ const maxLines = 100_000
 // After a failed write or fsync nobody knows what the file holds, so every later
 // call fails with the same error.
 type Log struct {
-	disk    cluster.Disk
-	name    string
-	stop    chan struct{}
-	stopped sync.WaitGroup
+	disk cluster.Disk
+	name string
+	stop func() // ends the periodic fsync
 
 	syncing sync.Mutex // held during an fsync, and taken before mu
 
@@ -54,12 +55,12 @@ func OpenLog(disk cluster.Disk, name string, load func(text string) error) (*Log
 	if err != nil {
 		return nil, err
 	}
-	l := &Log{disk: disk, name: name, file: file, limit: maxLines, stop: make(chan struct{})}
+	l := &Log{disk: disk, name: name, file: file, limit: maxLines}
 	if err := l.load(load); err != nil {
 		file.Close()
 		return nil, fmt.Errorf("%s: line %d: %w", name, l.lines+1, err)
 	}
-	l.stopped.Go(l.syncNowAndThen)
+	l.stop = concurrently.Start(context.Background(), l.syncNowAndThen)
 	return l, nil
 }
 
@@ -251,23 +252,15 @@ func replace(disk cluster.Disk, name string, lines iter.Seq[string]) (file clust
 	return file, count, nil
 }
 
-func (l *Log) syncNowAndThen() {
-	tick := time.NewTicker(syncEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-l.stop:
-			return
-		case <-tick.C:
-			l.Sync() // its error comes back with the next call
-		}
-	}
+func (l *Log) syncNowAndThen(ctx context.Context) {
+	concurrently.Every(ctx, syncEvery, func() {
+		l.Sync() // its error comes back with the next call
+	})
 }
 
 // Close syncs what is left.
 func (l *Log) Close() error {
-	close(l.stop)
-	l.stopped.Wait()
+	l.stop()
 	l.Sync()
 	l.mu.Lock()
 	defer l.mu.Unlock()
