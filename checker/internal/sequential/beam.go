@@ -15,7 +15,7 @@ import (
 // The cost of a prefix is the sum, over the required nodes that it lacks, of a weight that falls
 // exponentially along the guessed order. So the best prefix leaves the least behind.
 type beam struct {
-	*search
+	*searcher
 	width   int
 	weights []float64  // by distance in the guessed order
 	at      []*variant // the one that the prefix holds, and its ancestors, by depth
@@ -43,7 +43,7 @@ const (
 
 // newBeam returns a beam whose weights fall by a factor of e every scale nodes.
 func newBeam(g *graph, guess []int32, width, scale int) *beam {
-	b := &beam{search: newSearch(g, guess), width: width, weights: make([]float64, reach*scale)}
+	b := &beam{searcher: newSearch(g, guess), width: width, weights: make([]float64, reach*scale)}
 	for i := range b.weights {
 		b.weights[i] = math.Exp(-float64(i) / float64(scale))
 	}

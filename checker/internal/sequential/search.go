@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/internal/search"
 )
 
-// A search builds an order from its beginning, and learns from each dead end.
+// A searcher builds an order from its beginning, and learns from each dead end.
 //
 // It takes the first missing node of a guessed order as its goal. A node that cannot come next
 // has an obstacle: other nodes, one of which must come before it. The search follows obstacles
@@ -20,7 +22,7 @@ import (
 //
 // Obstacles and conflicts hold for every order, so the search is exact. Each conflict is new for
 // its write, so the search ends.
-type search struct {
+type searcher struct {
 	prefix
 	guess, rank []int32 // the guessed order, and the place of each node in it
 	next        int32   // in guess; all required nodes before it are placed
@@ -51,9 +53,9 @@ type conflict struct {
 // mostStored bounds the conditions and nodes in all conflicts, to 64 MiB.
 const mostStored = 1 << 23
 
-func newSearch(g *graph, guess []int32) *search {
+func newSearch(g *graph, guess []int32) *searcher {
 	n := len(g.nodes)
-	s := &search{
+	s := &searcher{
 		prefix: newPrefix(g), guess: guess, rank: make([]int32, n), sources: make([][]int32, len(g.writers)+len(g.initial)),
 		onPath: make([]bool, n), visit: make([]int, n), conflicts: make([][]*conflict, n),
 	}
@@ -67,16 +69,16 @@ func newSearch(g *graph, guess []int32) *search {
 	return s
 }
 
-func (s *search) run(ctx context.Context, effort int) Verdict {
+func (s *searcher) run(ctx context.Context, effort int) search.Verdict {
 	s.effort = effort
 	for turn := 0; s.proof == nil; turn++ {
 		s.effort -= 1 + s.pushReads()
 		if s.effort < 0 || s.stored > mostStored || turn%256 == 0 && ctx.Err() != nil {
-			return Unknown
+			return search.Unknown
 		}
 		i := s.goal()
 		if i == none {
-			return Valid
+			return search.Valid
 		}
 		obstacle, blocked := s.obstacle(i, nil)
 		if !blocked {
@@ -87,11 +89,11 @@ func (s *search) run(ctx context.Context, effort int) Verdict {
 			s.untie(i)
 		}
 	}
-	return Invalid
+	return search.Invalid
 }
 
 // goal returns the node to work on, or none if the order is complete.
-func (s *search) goal() int32 {
+func (s *searcher) goal() int32 {
 	for len(s.path) > 0 {
 		last := len(s.path) - 1
 		if !s.has(s.path[last]) {
@@ -108,7 +110,7 @@ func (s *search) goal() int32 {
 	return none
 }
 
-func (s *search) shorten(length int) {
+func (s *searcher) shorten(length int) {
 	for _, i := range s.path[length:] {
 		s.onPath[i] = false
 	}
@@ -120,7 +122,7 @@ const lookahead = 8
 
 // choose returns the node of an obstacle to work on next, or none if all are on the path. It
 // prefers one that can come next.
-func (s *search) choose(obstacle []int32) int32 {
+func (s *searcher) choose(obstacle []int32) int32 {
 	first, required := int32(none), 0
 	for _, i := range obstacle {
 		switch {
@@ -142,7 +144,7 @@ func (s *search) choose(obstacle []int32) int32 {
 
 // obstacle reports whether node i cannot come next, and returns missing nodes of which one must
 // precede it. If why is not nil, it adds the conditions under which that is so.
-func (s *search) obstacle(i int32, why *conflict) (nodes []int32, blocked bool) {
+func (s *searcher) obstacle(i int32, why *conflict) (nodes []int32, blocked bool) {
 	n := &s.nodes[i]
 	if n.to != none { // it would overwrite a value for good that is still to be read
 		held, write := s.held(n.register), s.current[n.register]
@@ -173,7 +175,7 @@ func (s *search) obstacle(i int32, why *conflict) (nodes []int32, blocked bool) 
 
 // missingSources returns the missing writes that node i could observe. It needs one of them as
 // long as the register's current write comes after all its other sources and before i.
-func (s *search) missingSources(i int32, why *conflict) (nodes []int32) {
+func (s *searcher) missingSources(i int32, why *conflict) (nodes []int32) {
 	n := &s.nodes[i]
 	current, sources := s.current[n.register], s.sources[s.list(n)]
 	overwritten := (s.initial[n.register] == n.from) != n.not
@@ -195,7 +197,7 @@ func (s *search) missingSources(i int32, why *conflict) (nodes []int32) {
 
 // avoiding returns nil unless appending the write would meet all conditions of the conflict. Then
 // it returns the nodes that would prevent that by coming first.
-func (s *search) avoiding(c *conflict, write int32, why *conflict) (nodes []int32) {
+func (s *searcher) avoiding(c *conflict, write int32, why *conflict) (nodes []int32) {
 	for _, d := range c.conditions {
 		s.effort--
 		switch {
@@ -222,7 +224,7 @@ func (s *search) avoiding(c *conflict, write int32, why *conflict) (nodes []int3
 
 // untie handles a node whose obstacle leads back to the path. It appends any node that obstacles
 // lead to and that can come next, or else learns a conflict.
-func (s *search) untie(start int32) {
+func (s *searcher) untie(start int32) {
 	s.visits++
 	s.visit[start] = s.visits
 	knot, required := []int32{start}, false
@@ -252,7 +254,7 @@ func (s *search) untie(start int32) {
 }
 
 // learn records the conflict of a knot and goes back to before its last write.
-func (s *search) learn(knot []int32) {
+func (s *searcher) learn(knot []int32) {
 	c := &conflict{knot: knot}
 	for _, i := range knot {
 		s.obstacle(i, c)
@@ -281,7 +283,7 @@ func (s *search) learn(knot []int32) {
 }
 
 // core returns the operations that the proof mentions.
-func (s *search) core() (operations []int32) {
+func (s *searcher) core() (operations []int32) {
 	seen := map[*conflict]bool{s.proof: true}
 	for open := []*conflict{s.proof}; len(open) > 0; open = open[1:] {
 		operations = append(operations, open[0].knot...)

@@ -34,6 +34,7 @@ import (
 	"math"
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/checker/internal/search"
 )
 
 // An Operation is what one says about its register; Call and Ret say when it was, which
@@ -53,18 +54,9 @@ type History struct {
 	Precedence func(indices []int32, operations []Operation) Precedence
 }
 
-// A Verdict is what Decide found.
-type Verdict uint8
-
-const (
-	Unknown Verdict = iota
-	Valid
-	Invalid
-)
-
 // An Answer is what Decide found.
 type Answer struct {
-	Verdict Verdict
+	Verdict search.Verdict
 	// Order is the order that was found, if the verdict is Valid.
 	Order []int32
 	// Witness are operations that no order explains, in the order of the history, as few as
@@ -94,11 +86,11 @@ const fewSources = 8
 func Decide(ctx context.Context, h History) Answer {
 	whole := wholeOf(h)
 	answer := whole.decide(ctx, 0)
-	if answer.Verdict != Unknown {
+	if answer.Verdict != search.Unknown {
 		return answer
 	}
 	if order, ok := whole.guess(ctx, narrowBeams); ok {
-		return Answer{Verdict: Valid, Order: order}
+		return Answer{Verdict: search.Valid, Order: order}
 	}
 	for _, some := range append(whole.byRegister(), whole) {
 		for _, most := range []int{1, fewSources, math.MaxInt} {
@@ -106,13 +98,13 @@ func Decide(ctx context.Context, h History) Answer {
 			if relaxed.equal(whole) || most != math.MaxInt && relaxed.equal(some) || ctx.Err() != nil {
 				continue
 			}
-			if answer := relaxed.decide(ctx, 0); answer.Verdict == Invalid {
+			if answer := relaxed.decide(ctx, 0); answer.Verdict == search.Invalid {
 				return answer
 			}
 		}
 	}
 	if order, ok := whole.guess(ctx, wideBeams); ok {
-		return Answer{Verdict: Valid, Order: order}
+		return Answer{Verdict: search.Valid, Order: order}
 	}
 	return whole.decide(ctx, fullEffort)
 }
@@ -143,29 +135,29 @@ func (p part) guess(ctx context.Context, shapes []shape) (order []int32, ok bool
 func (p part) decide(ctx context.Context, extra int) Answer {
 	verdict, operations := p.search(ctx, extra)
 	switch verdict {
-	case Valid:
-		return Answer{Verdict: Valid, Order: operations}
-	case Invalid:
+	case search.Valid:
+		return Answer{Verdict: search.Valid, Order: operations}
+	case search.Invalid:
 		witness := p.witness(ctx, operations)
-		return Answer{Verdict: Invalid, Witness: witness.of, Operations: witness.operations, Precedence: witness.precedence()}
+		return Answer{Verdict: search.Invalid, Witness: witness.of, Operations: witness.operations, Precedence: witness.precedence()}
 	}
 	return Answer{Err: cmp.Or(ctx.Err(), ErrBudget)}
 }
 
 // search tries each guess at the order with half of the effort. It also returns the order, or
 // the operations that the proof mentions if there is none.
-func (p part) search(ctx context.Context, extra int) (Verdict, []int32) {
+func (p part) search(ctx context.Context, extra int) (search.Verdict, []int32) {
 	g := newGraph(p.operations, p.precedence())
 	effort := leastEffort + effortPerOperation*len(g.nodes) + extra
 	for _, guess := range []func() []int32{g.byHeight, g.byTime} {
 		s := newSearch(g, guess())
 		switch s.run(ctx, effort/2) {
-		case Valid:
-			return Valid, s.order()
-		case Invalid:
-			return Invalid, s.core()
-		case Unknown:
+		case search.Valid:
+			return search.Valid, s.order()
+		case search.Invalid:
+			return search.Invalid, s.core()
+		case search.Unknown:
 		}
 	}
-	return Unknown, nil
+	return search.Unknown, nil
 }

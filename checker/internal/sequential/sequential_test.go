@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -85,16 +86,16 @@ func explained(operations []Operation) bool {
 	return next()
 }
 
-func judge(t *testing.T, h History) Verdict {
+func judge(t *testing.T, h History) search.Verdict {
 	answer := Decide(t.Context(), h)
-	want := Invalid
+	want := search.Invalid
 	if explained(h.Operations) {
-		want = Valid
+		want = search.Valid
 	}
 	if answer.Verdict != want {
 		t.Fatalf("%+v: %+v, want %d", h, answer, want)
 	}
-	if want == Invalid {
+	if want == search.Invalid {
 		var witness []Operation
 		for _, i := range answer.Witness {
 			witness = append(witness, h.Operations[i])
@@ -112,12 +113,12 @@ func TestAgainstAllOrders(t *testing.T) {
 		n = 2_000
 	}
 	r := rand.New(rand.NewPCG(1, 2))
-	verdicts := map[Verdict]int{}
+	verdicts := map[search.Verdict]int{}
 	for range n {
 		verdicts[judge(t, random(r))]++
 	}
 	t.Log(verdicts)
-	if verdicts[Valid] < n/10 || verdicts[Invalid] < n/10 {
+	if verdicts[search.Valid] < n/10 || verdicts[search.Invalid] < n/10 {
 		t.Error("hardly any history is of one sort")
 	}
 }
@@ -174,13 +175,13 @@ func TestReplicas(t *testing.T) {
 	for seed := range uint64(3) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		began := time.Now()
-		if answer := Decide(ctx, replicas(r, 5000, 20, 30, false)); answer.Verdict != Valid {
+		if answer := Decide(ctx, replicas(r, 5000, 20, 30, false)); answer.Verdict != search.Valid {
 			t.Errorf("patient clients, seed %d: %d, %v", seed, answer.Verdict, answer.Err)
 		}
 		took := time.Since(began)
 		h := replicas(r, 5000, 20, 30, true)
 		answer := Decide(ctx, h)
-		if answer.Verdict != Invalid || len(answer.Witness) > 8 {
+		if answer.Verdict != search.Invalid || len(answer.Witness) > 8 {
 			t.Errorf("impatient clients, seed %d: %d, a witness of %d", seed, answer.Verdict, len(answer.Witness))
 		}
 		t.Logf("valid in %s, invalid in %s, by %d operations", took, time.Since(began)-took, len(answer.Witness))
@@ -197,11 +198,11 @@ func TestTwoRegisters(t *testing.T) {
 		return Operation{Session: session, Register: x, Step: register.Step{From: v, To: register.None}}
 	}
 	h := History{Values: []int{2, 2}, Operations: []Operation{write(0, 0), write(1, 1), read(0, 1, 0), read(1, 0, 0)}}
-	if answer := Decide(t.Context(), h); answer.Verdict != Invalid || len(answer.Witness) != 4 {
+	if answer := Decide(t.Context(), h); answer.Verdict != search.Invalid || len(answer.Witness) != 4 {
 		t.Errorf("%+v", answer)
 	}
 	h.Operations[3].From = 1
-	if answer := Decide(t.Context(), h); answer.Verdict != Valid {
+	if answer := Decide(t.Context(), h); answer.Verdict != search.Valid {
 		t.Errorf("%+v", answer)
 	}
 }
@@ -210,7 +211,7 @@ func TestBudget(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	h := replicas(rand.New(rand.NewPCG(1, 1)), 100, 5, 3, false)
-	if answer := Decide(ctx, h); answer.Verdict != Unknown || answer.Err == nil {
+	if answer := Decide(ctx, h); answer.Verdict != search.Unknown || answer.Err == nil {
 		t.Errorf("%+v", answer)
 	}
 }

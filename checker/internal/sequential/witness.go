@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -138,7 +139,7 @@ func (p part) witness(ctx context.Context, core []int32) part {
 		if tries--; tries < 0 {
 			return
 		}
-		if verdict, _ := smaller.search(ctx, 0); verdict == Invalid {
+		if verdict, _ := smaller.search(ctx, 0); verdict == search.Invalid {
 			p = smaller
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/checker/internal/sequential"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
@@ -26,7 +27,7 @@ func Search(ctx context.Context, h History, claimed Guarantee) Answer {
 		for _, i := range found.Witness {
 			c.Operations = append(c.Operations, r.of[i])
 		}
-		return c, found.Verdict == sequential.Invalid
+		return c, found.Verdict == search.Invalid
 	}
 	if _, broken := refute(answer.Tested); !broken {
 		return answer

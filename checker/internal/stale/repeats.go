@@ -63,7 +63,7 @@ func withRepeats(steps []register.Step, values int, refute func([]register.Step,
 		}
 	}
 	answer := refute(unique, values)
-	if answer.Verdict != Invalid {
+	if answer.Verdict != search.Invalid {
 		return decide()
 	}
 	for k, i := range answer.Witness {

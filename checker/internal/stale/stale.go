@@ -38,18 +38,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
-// A Verdict is what was decided.
-type Verdict uint8
-
-const (
-	Unknown Verdict = iota
-	Valid
-	Invalid
-)
-
 // An Answer is what was decided of a register.
 type Answer struct {
-	Verdict Verdict
+	Verdict search.Verdict
 	// Witness are steps of which one is too stale, in the order of their calls, as few as were
 	// found. It holds all writes of what its steps observe.
 	Witness []int32
@@ -76,7 +67,7 @@ func ByTime(ctx context.Context, steps []register.Step, values int, time int64, 
 	if !slices.ContainsFunc(moved, namesFirst) {
 		answer = byZones(ctx, moved, values)
 	}
-	if answer.Verdict != Unknown {
+	if answer.Verdict != search.Unknown {
 		return answer
 	}
 	return withRepeats(moved, values,
@@ -88,9 +79,9 @@ func ByTime(ctx context.Context, steps []register.Step, values int, time int64, 
 func byZones(ctx context.Context, steps []register.Step, values int) Answer {
 	switch zones.Decide(steps, values).Verdict {
 	case zones.Valid:
-		return Answer{Verdict: Valid}
+		return Answer{Verdict: search.Valid}
 	case zones.Invalid:
-		return Answer{Verdict: Invalid, Witness: witness(ctx, steps, func(some []register.Step) bool {
+		return Answer{Verdict: search.Invalid, Witness: witness(ctx, steps, func(some []register.Step) bool {
 			return zones.Decide(some, values).Verdict == zones.Invalid
 		})}
 	}
@@ -113,9 +104,9 @@ func bySearch(ctx context.Context, steps []register.Step, bytes uint64, begin fu
 	answer := decide(ctx, steps, bytes, effort, begin)
 	switch answer.Verdict {
 	case search.Valid:
-		return Answer{Verdict: Valid}
+		return Answer{Verdict: search.Valid}
 	case search.Invalid:
-		return Answer{Verdict: Invalid, Witness: witness(ctx, steps, func(some []register.Step) bool {
+		return Answer{Verdict: search.Invalid, Witness: witness(ctx, steps, func(some []register.Step) bool {
 			return decide(ctx, some, witnessBytes, witnessEffort, begin).Verdict == search.Invalid
 		})}
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -126,15 +127,15 @@ func judge(t *testing.T, r *rand.Rand, tally tally) {
 			n = 1 + r.IntN(3)
 			answer = ByVersions(t.Context(), steps, values, n, 1<<30)
 		}
-		want := Invalid
+		want := search.Invalid
 		if explained(steps, earlier, n) {
-			want = Valid
+			want = search.Valid
 		}
 		tally[[2]int{kind, int(want)}]++
 		if answer.Verdict != want {
 			t.Fatalf("%+v earlier by %d or by %d versions: %+v, want %d", steps, earlier, n, answer, want)
 		}
-		if want == Invalid && explained(some(steps, answer.Witness), earlier, n) {
+		if want == search.Invalid && explained(some(steps, answer.Witness), earlier, n) {
 			t.Fatalf("%+v earlier by %d or by %d versions: no witness: %+v", steps, earlier, n, some(steps, answer.Witness))
 		}
 	}
@@ -152,7 +153,7 @@ func TestAgainstAllOrders(t *testing.T) {
 	}
 	t.Log(tally)
 	for kind := range 2 {
-		for _, verdict := range []Verdict{Valid, Invalid} {
+		for _, verdict := range []search.Verdict{search.Valid, search.Invalid} {
 			if tally[[2]int{kind, int(verdict)}] < n/20 {
 				t.Errorf("of kind %d hardly any history has the verdict %d", kind, verdict)
 			}
@@ -184,17 +185,17 @@ func TestFollower(t *testing.T) {
 	const writes = 20_000
 	r := rand.New(rand.NewPCG(1, 1))
 	steps, values := follower(r, writes, 2)
-	if answer := ByVersions(t.Context(), steps, values, 8, 1<<30); answer.Verdict != Valid {
+	if answer := ByVersions(t.Context(), steps, values, 8, 1<<30); answer.Verdict != search.Valid {
 		t.Errorf("by 8 versions: %d, %v", answer.Verdict, answer.Err)
 	}
-	if answer := ByTime(t.Context(), steps, values, 80, 1<<30); answer.Verdict != Valid {
+	if answer := ByTime(t.Context(), steps, values, 80, 1<<30); answer.Verdict != search.Valid {
 		t.Errorf("by 80 ns: %d, %v", answer.Verdict, answer.Err)
 	}
 	steps, values = follower(r, writes, 20)
-	if answer := ByVersions(t.Context(), steps, values, 8, 1<<30); answer.Verdict != Invalid || len(answer.Witness) > 30 {
+	if answer := ByVersions(t.Context(), steps, values, 8, 1<<30); answer.Verdict != search.Invalid || len(answer.Witness) > 30 {
 		t.Errorf("20 behind, by 8 versions: %d with %d, %v", answer.Verdict, len(answer.Witness), answer.Err)
 	}
-	if answer := ByTime(t.Context(), steps, values, 80, 1<<30); answer.Verdict != Invalid || len(answer.Witness) > 4 {
+	if answer := ByTime(t.Context(), steps, values, 80, 1<<30); answer.Verdict != search.Invalid || len(answer.Witness) > 4 {
 		t.Errorf("20 behind, by 80 ns: %d with %d, %v", answer.Verdict, len(answer.Witness), answer.Err)
 	}
 }

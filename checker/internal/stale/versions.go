@@ -87,7 +87,7 @@ func byVersions(ctx context.Context, steps []register.Step, values, n int, bytes
 		operations := xslices.Map(steps, func(s register.Step) search.Operation { return search.Operation{Call: s.Call, Ret: s.Ret} })
 		return search.NewGeneric(search.Comparable(Window{}, func(w Window, i int) (Window, bool) { return w.After(steps[i], n) }), operations, memory)
 	}
-	if answer, unique := byLine(steps, values, n); answer.Verdict != Unknown {
+	if answer, unique := byLine(steps, values, n); answer.Verdict != search.Unknown {
 		return answer
 	} else if unique {
 		return bySearch(ctx, steps, bytes, begin)
@@ -99,7 +99,7 @@ func byVersions(ctx context.Context, steps []register.Step, values, n int, bytes
 		},
 		func() Answer {
 			if decide(ctx, steps, bytes, effort/10, newRegister).Verdict == search.Valid { // not stale at all
-				return Answer{Verdict: Valid}
+				return Answer{Verdict: search.Valid}
 			}
 			return bySearch(ctx, steps, bytes, begin)
 		})
@@ -113,10 +113,10 @@ func byLine(steps []register.Step, values, n int) (answer Answer, unique bool) {
 	}
 	if witness := l.tooStale(); witness != nil {
 		slices.SortFunc(witness, func(i, j int32) int { return cmp.Or(cmp.Compare(steps[i].Call, steps[j].Call), cmp.Compare(i, j)) })
-		return Answer{Verdict: Invalid, Witness: slices.Compact(witness)}, true
+		return Answer{Verdict: search.Invalid, Witness: slices.Compact(witness)}, true
 	}
 	if l.fits() {
-		return Answer{Verdict: Valid}, true
+		return Answer{Verdict: search.Valid}, true
 	}
 	return Answer{}, true
 }

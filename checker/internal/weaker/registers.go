@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
+	"github.com/rashomon-io/rashomon/checker/internal/search"
 	"github.com/rashomon-io/rashomon/checker/internal/sequential"
 	"github.com/rashomon-io/rashomon/checker/internal/sessions"
 	"github.com/rashomon-io/rashomon/checker/internal/stale"
@@ -200,14 +201,14 @@ func (j *judge) stale(ctx context.Context, g guarantee.Guarantee) (f Finding) {
 		} else {
 			answer = stale.ByTime(share, steps, k.values(), int64(g.Time), j.Budget.MemoryBytes)
 		}
-		if j.Model == "versioned-register" && answer.Verdict != stale.Invalid {
+		if j.Model == "versioned-register" && answer.Verdict != search.Invalid {
 			j.staleByVersion(share, &f, g, k)
 		}
 		cancel()
 		switch answer.Verdict {
-		case stale.Unknown:
+		case search.Unknown:
 			f.doubt(fmt.Sprintf("key %q: %v; raise the budget, or spread the operations over more keys", k.name, answer.Err))
-		case stale.Invalid:
+		case search.Invalid:
 			j.tooStale(ctx, &f, g, k, steps, of, answer.Witness)
 		}
 	}
@@ -282,13 +283,13 @@ func (j *judge) Sequential(ctx context.Context, g guarantee.Guarantee) (f Findin
 	}
 	answer := sequential.Decide(ctx, h)
 	switch answer.Verdict {
-	case sequential.Valid:
+	case search.Valid:
 		if h.Precedence != nil && !j.explainsVersions(answer.Order) {
 			f.doubt("an order explains the values, but reads returned versions that could not be matched to writes; write unique values")
 		}
-	case sequential.Unknown:
+	case search.Unknown:
 		f.doubt(fmt.Sprintf("%v; write unique values, or run fewer operations", answer.Err))
-	case sequential.Invalid:
+	case search.Invalid:
 		j.disordered(ctx, &f, g, of, answer)
 	}
 	return f
