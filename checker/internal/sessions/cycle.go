@@ -8,27 +8,14 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/register"
 )
 
-// outgoing are the edges of each node side by side: those of n are from begin[n] to
-// begin[n+1].
-type outgoing struct{ begin, edges []int32 }
-
-func (g *graph) outgoing() outgoing {
-	out := outgoing{make([]int32, g.nodes+1), make([]int32, len(g.edges))}
-	for _, e := range g.edges {
-		out.begin[e.from+1]++
-	}
-	for n := range g.nodes {
-		out.begin[n+1] += out.begin[n]
-	}
-	next := slices.Clone(out.begin)
-	for i, e := range g.edges {
-		out.edges[next[e.from]] = int32(i)
-		next[e.from]++
-	}
-	return out
+// outgoing returns the indices of each node's edges.
+func (g *graph) outgoing() model.Lists[int32] {
+	return model.Collect(g.nodes, func(add func(int32, int32)) {
+		for i := range g.edges {
+			add(g.edges[i].from, int32(i))
+		}
+	})
 }
-
-func (o outgoing) of(node int32) []int32 { return o.edges[o.begin[node]:o.begin[node+1]] }
 
 // The search for a short cycle begins at no more values than mostStarts, and at no other
 // one once it has looked at mostEdges.
@@ -41,7 +28,7 @@ const (
 func (g *graph) contradiction() (Contradiction, bool) {
 	finder := finder{graph: g, out: g.outgoing()}
 	finder.component, _ = model.StrongComponents(int32(g.nodes), func(node, i int32) (to int32, more bool) {
-		edges := finder.out.of(node)
+		edges := finder.out.Of(node)
 		if int(i) == len(edges) {
 			return 0, false
 		}
@@ -74,7 +61,7 @@ func (g *graph) contradiction() (Contradiction, bool) {
 // A finder looks for cycles within a component.
 type finder struct {
 	*graph
-	out       outgoing
+	out       model.Lists[int32]
 	component []int32
 	came      []arrival // at each place
 	round     int32
@@ -106,7 +93,7 @@ func (f *finder) cycle(value int32) (cycle []int32, values int) {
 		for len(now) > 0 {
 			p := now[len(now)-1]
 			now = now[:len(now)-1]
-			for _, i := range f.out.of(p / 2) {
+			for _, i := range f.out.Of(p / 2) {
 				f.looked++
 				to := f.edges[i].to
 				isValue := int(to) < f.Values

@@ -3,6 +3,8 @@ package transactions
 import (
 	"cmp"
 	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 )
 
 // The solver is fast if it starts from nearly the right order, which is normally that of the
@@ -60,7 +62,7 @@ func (h *observation) lags(g *graph) (lags []lag, backwards int) {
 // earliestTimes returns the length of the longest chain of lags that leads to each transaction. It leaves out
 // lags that close a cycle.
 func earliestTimes(transactions int, lags []lag) []float64 {
-	before := collect(transactions, func(add func(int32, int32)) {
+	before := model.Collect(transactions, func(add func(int32, int32)) {
 		for _, l := range lags {
 			add(l.to, l.from)
 		}
@@ -74,7 +76,7 @@ func earliestTimes(transactions int, lags []lag) []float64 {
 		}
 		for len(path) > 0 {
 			top := &path[len(path)-1]
-			earlier := before.of(top.transaction)
+			earlier := before.Of(top.transaction)
 			switch {
 			case int(top.next) == len(earlier):
 				path = path[:len(path)-1]

@@ -1,6 +1,10 @@
 package transactions
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/internal/model"
+)
 
 // A target is a level that needs a search: serializability or snapshot isolation, in a scope.
 type target struct {
@@ -80,38 +84,14 @@ func (t target) precedences(g *graph, each func(from, to int32)) {
 	}
 }
 
-// lists holds a list of values for each number from 0, in one slice.
-type lists[T any] struct {
-	begin []int32
-	all   []T
-}
-
-func (l lists[T]) of(i int32) []T { return l.all[l.begin[i]:l.begin[i+1]] }
-
-// collect builds n lists. It calls fill twice, first to count the values.
-func collect[T any](n int, fill func(add func(i int32, value T))) lists[T] {
-	l := lists[T]{begin: make([]int32, n+1)}
-	fill(func(i int32, _ T) { l.begin[i+1]++ })
-	for i := range n {
-		l.begin[i+1] += l.begin[i]
-	}
-	l.all = make([]T, l.begin[n])
-	next := slices.Clone(l.begin)
-	fill(func(i int32, value T) {
-		l.all[next[i]] = value
-		next[i]++
-	})
-	return l
-}
-
 // An access is to one version of a key: a write, or none for the initial version.
 type access struct{ key, write int32 }
 
 // accesses index the committed transactions for the search.
 type accesses struct {
-	reads    lists[access] // of registers, by transaction
-	installs lists[access] // the last write to each key, by transaction
-	readers  lists[int32]  // by write
+	reads    model.Lists[access] // of registers, by transaction
+	installs model.Lists[access] // the last write to each key, by transaction
+	readers  model.Lists[int32]  // by write
 }
 
 func (h *observation) accesses() *accesses {
@@ -119,23 +99,23 @@ func (h *observation) accesses() *accesses {
 		return h.accessed
 	}
 	a := &accesses{}
-	a.reads = collect(len(h.operations), func(add func(int32, access)) {
+	a.reads = model.Collect(len(h.operations), func(add func(int32, access)) {
 		for i := range h.reads {
 			if r := &h.reads[i]; r.place != none && h.objects[r.key].register {
 				add(r.transaction, access{r.key, r.place - 1})
 			}
 		}
 	})
-	a.installs = collect(len(h.operations), func(add func(int32, access)) {
+	a.installs = model.Collect(len(h.operations), func(add func(int32, access)) {
 		for id, w := range h.writes {
 			if w.next == none && h.committed[w.transaction] {
 				add(w.transaction, access{w.key, int32(id)})
 			}
 		}
 	})
-	a.readers = collect(len(h.writes), func(add func(int32, int32)) {
+	a.readers = model.Collect(len(h.writes), func(add func(int32, int32)) {
 		for t := range int32(len(h.operations)) {
-			for _, r := range a.reads.of(t) {
+			for _, r := range a.reads.Of(t) {
 				if r.write != none {
 					add(r.write, t)
 				}

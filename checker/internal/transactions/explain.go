@@ -86,19 +86,19 @@ func (h *observation) around(center, radius int32) (transactions, keys []int32) 
 			continue
 		}
 		members[t] = true
-		for _, r := range a.reads.of(t) {
+		for _, r := range a.reads.Of(t) {
 			if r.write != none {
 				members[h.writes[r.write].transaction] = true
 			}
 		}
-		for _, w := range a.installs.of(t) {
-			for _, reader := range a.readers.of(w.write) {
+		for _, w := range a.installs.Of(t) {
+			for _, reader := range a.readers.Of(w.write) {
 				members[reader] = true
 			}
 		}
 	}
 	for t := range members {
-		for _, w := range a.installs.of(t) {
+		for _, w := range a.installs.Of(t) {
 			used[w.key] = true
 		}
 	}

@@ -229,19 +229,12 @@ func (h *observation) write(t, key int32, s step) error {
 // index sorts the writes by their values. Each value must tell who wrote it (Kingsbury & Alvaro
 // 2020: recoverability); only one that failed may be written again.
 func (h *observation) index() {
-	h.byValue, h.byKey = make([]valued, len(h.writes)), make([]int32, len(h.objects)+1)
-	for i := range h.writes {
-		h.byKey[h.writes[i].key+1]++
-	}
-	for key := range h.objects {
-		h.byKey[key+1] += h.byKey[key]
-	}
-	next := slices.Clone(h.byKey)
-	for i := range h.writes {
-		w := &h.writes[i]
-		h.byValue[next[w.key]] = valued{w.value, int32(i)}
-		next[w.key]++
-	}
+	byKey := model.Collect(len(h.objects), func(add func(int32, valued)) {
+		for i := range h.writes {
+			add(h.writes[i].key, valued{h.writes[i].value, int32(i)})
+		}
+	})
+	h.byValue, h.byKey = byKey.All, byKey.Begin
 	for key := range int32(len(h.objects)) {
 		all := h.byValue[h.byKey[key]:h.byKey[key+1]]
 		slices.SortFunc(all, func(a, b valued) int {

@@ -98,7 +98,7 @@ func (w *window) close() {
 		for i := w.last[event]; i != none; i = w.arcs[i].next {
 			inherit(w.arcs[i].from)
 		}
-		for _, from := range w.fixed.of(event) {
+		for _, from := range w.fixed.Of(event) {
 			inherit(from)
 		}
 	}
@@ -109,7 +109,7 @@ func (w *window) forced(ctx context.Context) (arcs []arc) {
 	var writes []access
 	for _, event := range w.order[w.from:][:w.size] {
 		if t := w.node(event); int(t) < len(w.h.operations) && event == w.commit(t) {
-			writes = append(writes, w.installs.of(t)...)
+			writes = append(writes, w.installs.Of(t)...)
 		}
 	}
 	slices.SortStableFunc(writes, func(a, b access) int { return int(a.key - b.key) })
@@ -136,10 +136,10 @@ func (w *window) forced(ctx context.Context) (arcs []arc) {
 func (w *window) forcedBefore(arcs []arc, second int32, others []access, visible, covered bitset) []arc {
 	clear(visible)
 	clear(covered)
-	for _, reader := range w.readers.of(second) {
+	for _, reader := range w.readers.Of(second) {
 		visible.include(w.ancestors(w.start(reader)))
 	}
-	w.work += len(others) + (2+len(w.readers.of(second)))*len(visible)/8
+	w.work += len(others) + (2+len(w.readers.Of(second)))*len(visible)/8
 	earlier := w.ancestors(w.commit(w.h.writes[second].transaction))
 	for _, first := range slices.Backward(others) {
 		t := w.h.writes[first.write].transaction

@@ -1,13 +1,15 @@
 package transactions
 
+import "github.com/rashomon-io/rashomon/checker/internal/model"
+
 // A schedule keeps events in a topological order while arcs are added and removed (after
 // Marchetti-Spaccamela, Nanni & Rohnert, "Maintaining a topological order under edge insertions",
 // 1996). An arc that points backwards affects only the events between its ends, so the cost
 // depends on how far events can move and not on the length of the history.
 type schedule struct {
-	fixed lists[int32] // the predecessors of each event
-	arcs  []arc        // a stack of those added since
-	last  []int32      // the latest arc into each event, or none
+	fixed model.Lists[int32] // the predecessors of each event
+	arcs  []arc              // a stack of those added since
+	last  []int32            // the latest arc into each event, or none
 	order []int32
 	at    []int32 // the position of each event in order, or none
 
@@ -32,9 +34,9 @@ type visit struct {
 
 // newSchedule puts the roots in their order, each directly after its remaining ancestors. If the
 // predecessors have a cycle, it returns an event of the cycle; otherwise none.
-func newSchedule(predecessors lists[int32], roots []int32) (s *schedule, cycle int32) {
+func newSchedule(predecessors model.Lists[int32], roots []int32) (s *schedule, cycle int32) {
 	const entered = -2
-	events := len(predecessors.begin) - 1
+	events := len(predecessors.Begin) - 1
 	s = &schedule{
 		fixed: predecessors, last: make([]int32, events), at: make([]int32, events),
 		order: make([]int32, 0, events), visits: make([]visit, events),
@@ -50,7 +52,7 @@ func newSchedule(predecessors lists[int32], roots []int32) (s *schedule, cycle i
 		}
 		for len(path) > 0 {
 			top := &path[len(path)-1]
-			earlier := predecessors.of(top.event)
+			earlier := predecessors.Of(top.event)
 			if int(top.next) == len(earlier) {
 				s.at[top.event] = int32(len(s.order))
 				s.order, path = append(s.order, top.event), path[:len(path)-1]
@@ -96,7 +98,7 @@ func (s *schedule) reaches(early, late int32) bool {
 		}
 		e := s.stack[len(s.stack)-1]
 		s.stack = s.stack[:len(s.stack)-1]
-		for _, from := range s.fixed.of(e) {
+		for _, from := range s.fixed.Of(e) {
 			enter(from, e, none)
 		}
 		for i := s.last[e]; i != none; i = s.arcs[i].next {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 )
 
 // An outcome is what a solver knows of its level.
@@ -63,7 +65,7 @@ func (h *observation) solver(g *graph, t target) *solver {
 	for i, n := range roots {
 		roots[i] = t.commit(n)
 	}
-	predecessors := collect(int(t.start(g.nodes)), func(add func(int32, int32)) {
+	predecessors := model.Collect(int(t.start(g.nodes)), func(add func(int32, int32)) {
 		t.precedences(g, func(from, to int32) { add(to, from) })
 	})
 	var cycle int32
@@ -158,7 +160,7 @@ func (s *solver) side(first, second int32) func(yield func(from, to int32) bool)
 		if !yield(s.commit(s.h.writes[first].transaction), s.start(later)) {
 			return
 		}
-		for _, reader := range slices.Backward(s.readers.of(first)) {
+		for _, reader := range slices.Backward(s.readers.Of(first)) {
 			if reader != later && !yield(s.start(reader), s.commit(later)) {
 				return
 			}
@@ -245,7 +247,7 @@ func (s *solver) execute(event int32) (first, second int32, violated bool) {
 		return none, none, false
 	}
 	if event == s.start(t) {
-		for _, r := range s.reads.of(t) {
+		for _, r := range s.reads.Of(t) {
 			second = s.holds[r.key]
 			if second != r.write {
 				for second != none && s.replaced[second] != r.write {
@@ -260,14 +262,14 @@ func (s *solver) execute(event int32) (first, second int32, violated bool) {
 		return none, none, false
 	}
 	if s.snapshots {
-		for _, w := range s.installs.of(t) {
+		for _, w := range s.installs.Of(t) {
 			first = s.holds[w.key]
 			if first != none && s.at[s.commit(s.h.writes[first].transaction)] > s.at[s.start(t)] {
 				return first, w.write, true
 			}
 		}
 	}
-	for _, w := range s.installs.of(t) {
+	for _, w := range s.installs.Of(t) {
 		s.replaced[w.write], s.holds[w.key] = s.holds[w.key], w.write
 	}
 	return none, none, false
@@ -279,7 +281,7 @@ func (s *solver) rewind(position int32) {
 		s.executed--
 		event := s.order[s.executed]
 		if t := s.node(event); int(t) < len(s.h.operations) && event == s.commit(t) {
-			for _, w := range s.installs.of(t) {
+			for _, w := range s.installs.Of(t) {
 				s.holds[w.key] = s.replaced[w.write]
 			}
 		}

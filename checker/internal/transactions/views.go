@@ -56,7 +56,7 @@ func (h *observation) knownBefore(context.Context, *graph) (edges []edge) {
 			continue
 		}
 		metBy[h.writes[saw].transaction] = reader
-		common(reads.of(reader), writes.of(h.writes[saw].transaction), func(later, missed int32) {
+		common(reads.Of(reader), writes.Of(h.writes[saw].transaction), func(later, missed int32) {
 			if int32(i) < h.reads[later].again {
 				edges = h.mustSee(edges, &h.reads[later], saw, missed)
 			}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -91,26 +92,20 @@ func (h *observation) tellMissed(g *graph, a axiom, missed edge) {
 type place struct{ group, at, id int32 }
 
 // Places are sorted by their groups.
-type places struct {
-	all   []place
-	begin []int32 // of each group
-}
+type places = model.Lists[place]
 
 // sorted takes places that come by group, and sorts each group by where they stand.
 func sorted(all []place, groups int) places {
-	p := places{all, make([]int32, groups+1)}
+	p := places{Begin: make([]int32, groups+1), All: all}
 	for _, one := range all {
-		p.begin[one.group+1]++
+		p.Begin[one.group+1]++
 	}
 	for group := range groups {
-		p.begin[group+1] += p.begin[group]
-		slices.SortFunc(p.of(int32(group)), func(a, b place) int { return int(a.at - b.at) })
+		p.Begin[group+1] += p.Begin[group]
+		slices.SortFunc(p.Of(int32(group)), func(a, b place) int { return int(a.at - b.at) })
 	}
 	return p
 }
-
-// of returns the places of a group.
-func (p places) of(group int32) []place { return p.all[p.begin[group]:p.begin[group+1]] }
 
 // find returns the first place of a group that stands there or later.
 func find(group []place, at int32) (i int, found bool) {
@@ -143,7 +138,7 @@ func (h *observation) knownDirectly(_ context.Context, g *graph) (edges []edge) 
 		if e.kind != wr {
 			continue
 		}
-		common(reads.of(e.to), writes.of(e.from), func(saw, wrote int32) {
+		common(reads.Of(e.to), writes.Of(e.from), func(saw, wrote int32) {
 			if saw == wrote {
 				return
 			}
@@ -202,7 +197,7 @@ func (h *observation) knownCausally(ctx context.Context, g *graph) (edges []edge
 	reads, writes := h.registers()
 	t := h.timeline(g)
 	byKey := make([][]moment, len(h.objects)) // when each register was written
-	for _, w := range writes.all {
+	for _, w := range writes.All {
 		byKey[w.at] = append(byKey[w.at], t.moments[w.group])
 	}
 	for _, wrote := range byKey {
@@ -216,7 +211,7 @@ func (h *observation) knownCausally(ctx context.Context, g *graph) (edges []edge
 	knew, nothing := make([]memory, g.transactions), memory{}
 	for first := int32(0); int(first) < len(t.sessions) && ctx.Err() == nil; first += int32(len(memory{})) {
 		g.remember(knew, order, t, first)
-		for _, r := range reads.all {
+		for _, r := range reads.All {
 			by, wrote := int32(none), byKey[r.at]
 			reader, writer := &knew[r.group], &nothing
 			if r.id != none {
@@ -237,7 +232,7 @@ func (h *observation) knownCausally(ctx context.Context, g *graph) (edges []edge
 				}
 				from := t.sessions[session][wrote[i].come()-1]
 				if by == none {
-					made := writes.of(from)
+					made := writes.Of(from)
 					i, _ := find(made, r.at)
 					return append(edges, edge{r.group, from, made[i].id, rw})
 				}
