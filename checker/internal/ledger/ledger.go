@@ -60,6 +60,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
@@ -142,10 +143,7 @@ func newLedger(operations []*history.Operation, final time.Duration) *ledger {
 			number = int32(len(numbers))
 			numbers[written] = number
 		}
-		u := update{operation: o, call: o.Invoke, ret: o.Complete, value: number, rank: int32(len(l.updates)), observer: none}
-		if o.Outcome == history.Info {
-			u.ret = history.Never
-		}
+		u := update{operation: o, call: o.Invoke, ret: model.Returns(o), value: number, rank: int32(len(l.updates)), observer: none}
 		l.calls = append(l.calls, u.call)
 		l.updates = append(l.updates, u)
 	}

@@ -160,6 +160,16 @@ func Pointers(operations []history.Operation) []*history.Operation {
 	return all
 }
 
+// AnyOperation reports whether some operation of a history, which may be packed, satisfies f.
+func AnyOperation(h history.History, f func(*history.Operation) bool) bool {
+	for o := range h.Each() {
+		if f(o) {
+			return true
+		}
+	}
+	return false
+}
+
 // ByCompletion orders operations by Complete.
 func ByCompletion(a, b *history.Operation) int {
 	return cmp.Or(cmp.Compare(a.Complete, b.Complete), cmp.Compare(a.Process, b.Process))

@@ -53,12 +53,10 @@ func missesInitial(h history.History) bool {
 	if len(initials) == 0 {
 		return false
 	}
-	for o := range h.Each() {
-		if _, ok := initials[o.Key]; ok && findsNothing(o) {
-			return true
-		}
-	}
-	return false
+	return model.AnyOperation(h, func(o *history.Operation) bool {
+		_, ok := initials[o.Key]
+		return ok && findsNothing(o)
+	})
 }
 
 // decideWithDeletes is Decide for a history that needs a rewrite.

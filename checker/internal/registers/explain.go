@@ -40,12 +40,9 @@ func created(o *history.Operation) bool {
 
 // writtenBefore reports whether an operation had left or found a value under the key when o was invoked.
 func writtenBefore(run *history.Run, o *history.Operation) bool {
-	for other := range run.History.Each() {
-		if other.Key == o.Key && other.Outcome == history.OK && other.Complete < o.Invoke && other.Input.Len()+other.Output.Len() > 0 {
-			return true
-		}
-	}
-	return false
+	return model.AnyOperation(run.History, func(other *history.Operation) bool {
+		return other.Key == o.Key && other.Outcome == history.OK && other.Complete < o.Invoke && other.Input.Len()+other.Output.Len() > 0
+	})
 }
 
 func (c confirmed) text(t sentence.Teller) string {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/register"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -66,10 +67,7 @@ func splitKeys(run *history.Run) []*object {
 // newStep tells what an operation says, if it says anything. A swap of a value
 // for itself is a read of it.
 func newStep(o *history.Operation, n *numbers) (s register.Step, says bool) {
-	s = register.Step{Call: int64(o.Invoke), Ret: int64(o.Complete), From: register.None, To: register.None}
-	if o.Outcome == history.Info {
-		s.Ret = register.Never
-	}
+	s = register.Step{Call: int64(o.Invoke), Ret: int64(model.Returns(o)), From: register.None, To: register.None}
 	switch {
 	case o.Kind == history.Write && o.Outcome != history.Fail:
 		s.To = n.number(o.Input.At(0))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
@@ -62,10 +63,7 @@ func ServedAgain(run *history.Run, node string, before time.Duration) bool {
 			crashed = e.Time
 		}
 	}
-	for o := range run.History.Each() {
-		if o.Server() == node && o.Invoke > crashed && o.Complete <= before && o.Answered() && !kvop.IsLocal(o.Kind) {
-			return true
-		}
-	}
-	return false
+	return model.AnyOperation(run.History, func(o *history.Operation) bool {
+		return o.Server() == node && o.Invoke > crashed && o.Complete <= before && o.Answered() && !kvop.IsLocal(o.Kind)
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
@@ -19,15 +20,11 @@ import (
 const stormElections = 4
 
 // livenessEvent returns the event that ends the run's liveness check, with the elections that either
-// the logs or the probes show.
-func livenessEvent(run *history.Run) (history.Event, bool) {
-	i := slices.IndexFunc(run.Events, func(e history.Event) bool { return e.Type == history.Liveness })
-	if i < 0 {
-		return history.Event{}, false
-	}
-	check := run.Events[i]
+// the logs or the probes show. Without a check, its Reason, Detail and Elections are zero.
+func livenessEvent(run *history.Run) history.Event {
+	check := xslices.Find(run.Events, func(e history.Event) bool { return e.Type == history.Liveness })
 	check.Elections = max(check.Elections, termsBegun(run, check))
-	return check, true
+	return check
 }
 
 // termsBegun returns how many new terms the quorum's probes reported during the check, which includes
@@ -82,8 +79,8 @@ func silence(ledger *service.Ledger, group service.Group, check history.Event) (
 // during the second half of the check, clients sent reads or updates to the quorum and none of them was
 // acknowledged.
 func noProgress(run *history.Run) []anomaly.Violation {
-	check, found := livenessEvent(run)
-	if !found || check.Reason != "" || check.Detail == "" {
+	check := livenessEvent(run)
+	if check.Reason != "" || check.Detail == "" {
 		return nil
 	}
 	healed := check.Time - check.Took
@@ -131,9 +128,9 @@ func faultsLeft(run *history.Run, check history.Event) string {
 // livenessWarnings reports a liveness check that showed nothing, and an election storm during one that
 // passed.
 func livenessWarnings(run *history.Run) []string {
-	check, found := livenessEvent(run)
+	check := livenessEvent(run)
 	switch {
-	case !found || len(noProgress(run)) > 0:
+	case len(noProgress(run)) > 0:
 	case check.Reason != "":
 		return []string{fmt.Sprintf("The liveness check was skipped: %s.", sentence.OneLine(check.Reason))}
 	case check.Detail != "":

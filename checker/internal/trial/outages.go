@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -109,12 +110,7 @@ func firstLongOutage(run *history.Run, record *service.Record, window service.Sp
 
 // hasLocks reports whether updates may fail because a lock is held.
 func hasLocks(run *history.Run) bool {
-	for o := range run.History.Each() {
-		if o.Kind == history.Acquire {
-			return true
-		}
-	}
-	return false
+	return model.AnyOperation(run.History, func(o *history.Operation) bool { return o.Kind == history.Acquire })
 }
 
 // exampleError returns a clause with the last error of the outage, or "".

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
@@ -224,12 +225,7 @@ func (r *recovery) checkHealth() {
 }
 
 func unansweredSince(run *history.Run, since time.Duration) bool {
-	for o := range run.History.Each() {
-		if o.Invoke >= since && !o.Answered() {
-			return true
-		}
-	}
-	return false
+	return model.AnyOperation(run.History, func(o *history.Operation) bool { return o.Invoke >= since && !o.Answered() })
 }
 
 // faultless: the trial had no nemesis.

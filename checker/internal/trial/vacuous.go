@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -110,12 +111,7 @@ func untold(run *history.Run) string {
 // felt: a fault of clients' links hits nobody if no client went through its nodes.
 func felt(run *history.Run, e history.Event) bool {
 	ends := xslices.FlatMap(e.Directed(), func(link history.Link) []string { return []string{link.From, link.To} })
-	for o := range run.History.Each() {
-		if slices.Contains(ends, o.Node) {
-			return true
-		}
-	}
-	return !e.OnlyClients()
+	return !e.OnlyClients() || model.AnyOperation(run.History, func(o *history.Operation) bool { return slices.Contains(ends, o.Node) })
 }
 
 // few operations of a kind may all be refused by chance: compare-and-sets are, on a busy

@@ -109,10 +109,7 @@ func (j *judge) splitKeys() {
 // step tells what an operation says, if it says anything: see the package comment of
 // checker. The version is sessions.NoVersion if none was told.
 func (k *key) step(o *history.Operation, versioned bool) (s register.Step, version int64, says bool) {
-	s = register.Step{Call: int64(o.Invoke), Ret: int64(o.Complete), From: register.None, To: register.None}
-	if o.Outcome == history.Info {
-		s.Ret = register.Never
-	}
+	s = register.Step{Call: int64(o.Invoke), Ret: int64(model.Returns(o)), From: register.None, To: register.None}
 	version = sessions.NoVersion
 	told := o.Output.Ints()
 	if versioned && o.Outcome == history.OK && len(told) > 0 {
