@@ -21,17 +21,25 @@ import (
 
 // WitnessLines returns a line for each operation, in aligned columns. About is as in [Call].
 func WitnessLines(witness []history.Operation, about []int64, untimed bool) []string {
-	var b strings.Builder
-	columns := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	for _, o := range witness {
+	rows := xslices.Map(witness, func(o history.Operation) []string {
 		cells := []string{Client(o), Call(o, about), Span(o), Outcome(o)}
 		if untimed {
 			cells = slices.Delete(cells, 2, 3)
 		}
-		fmt.Fprintln(columns, strings.Join(xslices.Map(cells, oneline.Line), "\t"))
+		return xslices.Map(cells, oneline.Line)
+	})
+	return strings.FieldsFunc(Aligned(rows), func(r rune) bool { return r == '\n' })
+}
+
+// Aligned formats rows as plain-text columns.
+func Aligned(rows [][]string) string {
+	var b strings.Builder
+	columns := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	for _, row := range rows {
+		fmt.Fprintln(columns, strings.Join(row, "\t"))
 	}
 	columns.Flush()
-	return strings.FieldsFunc(b.String(), func(r rune) bool { return r == '\n' })
+	return b.String()
 }
 
 // WitnessNotes returns sentences on what in a witness is not as a client saw it.

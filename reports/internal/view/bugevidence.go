@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // The limits of the evidence in a bug report.
@@ -45,7 +46,7 @@ func (b *markdown) evidence(e *evidence) {
 	}
 	if len(e.Lost) > 0 {
 		b.printf("\n### Lost in power losses\n\n")
-		b.block("text", aligned(xslices.Map(e.Lost[:min(len(e.Lost), bugLost)], func(r lostRow) []string { return []string{r.Time, r.Text} })))
+		b.block("text", summary.Aligned(xslices.Map(e.Lost[:min(len(e.Lost), bugLost)], func(r lostRow) []string { return []string{r.Time, r.Text} })))
 	}
 	if len(e.Stacks) > 0 {
 		var rows [][]string
@@ -55,7 +56,7 @@ func (b *markdown) evidence(e *evidence) {
 			}
 		}
 		b.printf("\n### Blocked goroutines and threads\n\n")
-		b.block("text", aligned(rows))
+		b.block("text", summary.Aligned(rows))
 	}
 	if slices.ContainsFunc(e.Log, func(r mergedRow) bool { return r.Kind == logRow }) {
 		b.printf("\n### Logs around the violation\n")
@@ -72,5 +73,5 @@ func (b *markdown) mergedLog(all []mergedRow) {
 	rows = rows[:min(len(rows), bugLogRows)]
 	slices.SortStableFunc(rows, func(a, b mergedRow) int { return cmp.Compare(a.at, b.at) })
 	b.printf("\n")
-	b.block("text", aligned(xslices.Map(rows, func(r mergedRow) []string { return []string{r.Time, r.Node, r.Kind, r.Text} })))
+	b.block("text", summary.Aligned(xslices.Map(rows, func(r mergedRow) []string { return []string{r.Time, r.Node, r.Kind, r.Text} })))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // The limits of an explanation on a page, and the size of its chart in pixels.
@@ -137,7 +138,7 @@ func (c *cause) curveTable() string {
 	for _, step := range c.Curve {
 		rows = append(rows, []string{step.From, step.To, step.Failed})
 	}
-	return aligned(rows)
+	return summary.Aligned(rows)
 }
 
 func (c *cause) linesTable(most int) string {
@@ -145,7 +146,7 @@ func (c *cause) linesTable(most int) string {
 	for _, l := range c.Lines[:min(len(c.Lines), most)] {
 		rows = append(rows, []string{l.Failing, l.Passing, l.Function, l.Place, l.Ran, l.Source})
 	}
-	return aligned(rows)
+	return summary.Aligned(rows)
 }
 
 // ExplanationText returns an explanation as text for a terminal, without its conclusion.

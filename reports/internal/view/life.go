@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -113,7 +114,7 @@ func lastProbes(run *history.Run, until time.Duration) (notes []string) {
 // text returns the rows, each with its bytes and frames below it, and the notes.
 func (l *life) text() string {
 	const indent = "              "
-	heads := strings.Split(aligned(xslices.Map(l.Rows, func(r lifeRow) []string {
+	heads := strings.Split(summary.Aligned(xslices.Map(l.Rows, func(r lifeRow) []string {
 		mark := " "
 		if r.Class == notableRow {
 			mark = "!"

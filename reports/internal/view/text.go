@@ -23,7 +23,7 @@ const textFile = "report.txt"
 func WriteText(entry Cleaned) error {
 	text := bytes.NewBufferString(VerdictLine(entry) + "\n\n")
 	WriteDetails(text, entry, func(w io.Writer, header []string, rows [][]string) {
-		fmt.Fprintln(w, oneline.WithoutCommands(aligned(append([][]string{header}, rows...))))
+		fmt.Fprintln(w, oneline.WithoutCommands(summary.Aligned(append([][]string{header}, rows...))))
 	})
 	return textfile.Replace(filepath.Join(entry.Run.Dir, textFile), text.Bytes(), 0o644)
 }
