@@ -62,12 +62,10 @@ func (r *relay) print(texts []string, count *int, limit int) {
 	}
 }
 
-// wasSkipped reports whether the test has called t.Skip in a worker, or in a goroutine of this process.
-func (r *relay) wasSkipped() bool { return r != nil && (r.skipped || r.t.Skipped()) }
-
-// endIfSkipped ends the test if it was skipped. Only the test's goroutine may call it.
+// endIfSkipped ends the test if it has called t.Skip in a worker, or in a goroutine of this process. Only the test's
+// goroutine may call it.
 func (r *relay) endIfSkipped() {
-	if r.wasSkipped() {
+	if r != nil && (r.skipped || r.t.Skipped()) {
 		r.t.SkipNow()
 	}
 }

@@ -19,18 +19,10 @@ const (
 func (s *search) runScenario(ctx context.Context) (Result, error) {
 	series := &trials.Series{Workers: s.workers, Trial: spec.Trial{Workload: s.workload}.WithDefaults(s.config.Trial.Target.Defaults)}
 	totals := s.newTally(s.firstSeed)
-	totals.savesAll, s.counts = true, true
+	totals.savesAll, totals.scripted, s.counts = true, true, true
 	err := s.runSeeds(ctx, series, totals, func(trials.Run) (last bool) {
 		totals.savesAll = false
 		return len(totals.NotRun)+len(totals.Undecided) > 0
 	})
-	if err == nil {
-		err = s.checkWantedRaces(ctx, totals)
-	}
-	result := totals.result()
-	result.scripted, result.Interrupted = true, ctx.Err() != nil
-	if err == nil {
-		s.examine(ctx, result.Findings)
-	}
-	return result, err
+	return s.conclude(ctx, totals, err)
 }

@@ -36,7 +36,6 @@ type search struct {
 	firstSeed  uint64
 	workload   string // the first one that the target supports
 	profileDir string // where run writes the coverage profile; may be empty
-	savesAll   bool   // whether runEach saves every run, whatever its result
 	mixed      bool   // whether run has drawn the trials
 	counts     bool   // whether examine counts the similar runs of a scenario
 	// raceWorker returns the worker for real processes. It is nil if run must not start any to look for data races.
@@ -55,7 +54,7 @@ func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
 
 func (s *search) newTally(firstSeed uint64) *tally {
 	totals := newTally(s.config.Trial.Target.String(), firstSeed, s.options)
-	totals.relay, totals.savesAll = s.relay, s.savesAll
+	totals.relay = s.relay
 	return totals
 }
 
@@ -146,18 +145,18 @@ func (s *search) runSeeds(ctx context.Context, series *trials.Series, totals *ta
 // runEach runs the trials one after another, until one violates the claim or cannot be run.
 func (s *search) runEach(ctx context.Context, each []spec.Trial) (Result, error) {
 	totals := s.newTally(each[0].Seed)
-	err := s.runWhile(ctx, totals, each, func() bool { return !totals.violated() && len(totals.NotRun) == 0 })
+	err := s.runInTurn(ctx, totals, each...)
 	result := totals.result()
 	result.Interrupted = ctx.Err() != nil
 	return result, err
 }
 
-// runWhile runs the trials one after another as long as more returns true, and adds them to totals.
-func (s *search) runWhile(ctx context.Context, totals *tally, each []spec.Trial, more func() bool) error {
+// runInTurn is like runEach, but adds the trials to totals.
+func (s *search) runInTurn(ctx context.Context, totals *tally, each ...spec.Trial) error {
 	loop := trials.Loop{
 		Workers: []*trials.Workers{s.workers}, Parallel: 1,
 		Next: func() (*trials.Series, uint64) {
-			if len(each) == 0 || !more() {
+			if len(each) == 0 || totals.violated() || len(totals.NotRun) > 0 {
 				return nil, 0
 			}
 			trial := each[0]
@@ -175,11 +174,16 @@ func (s *search) runWhile(ctx context.Context, totals *tally, each []spec.Trial,
 // runDefault runs the trial that the run command would, and saves it whatever its result.
 func (s *search) runDefault(ctx context.Context) (Result, error) {
 	trial := spec.Trial{Seed: s.firstSeed}.WithDefaults(s.config.Trial.Target.Defaults)
-	s.savesAll = true
 	totals := s.newTally(trial.Seed)
+	totals.savesAll = true
 	stopWaiting := s.adviseIfSlow()
-	err := s.runWhile(ctx, totals, []spec.Trial{trial.Or(spec.Trial{Workload: s.workload, Nemesis: spec.DefaultNemesis})}, func() bool { return true })
+	err := s.runInTurn(ctx, totals, trial.Or(spec.Trial{Workload: s.workload, Nemesis: spec.DefaultNemesis}))
 	stopWaiting()
+	return s.conclude(ctx, totals, err)
+}
+
+// conclude looks for data races and examines the findings, unless the trials have ended with an error.
+func (s *search) conclude(ctx context.Context, totals *tally, err error) (Result, error) {
 	if err == nil {
 		err = s.checkWantedRaces(ctx, totals)
 	}
