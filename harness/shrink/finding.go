@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,9 +14,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
-	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
@@ -72,17 +71,8 @@ func Load(dir string, name anomaly.Name) (*Finding, error) {
 
 // readRun reads a finished run.
 func readRun(dir string) (*history.Run, error) {
-	path, err := filepath.Abs(dir) // a test's worker runs in another directory
-	if err == nil {
-		path, err = filepath.EvalSymlinks(path) // runs/latest will point to another run
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s does not exist; give a run directory, such as runs/%s", dir, history.LatestLink)
-	}
+	path, err := worker.FindRun(dir)
 	if err != nil {
-		return nil, err
-	}
-	if err := fileversion.CheckDir(dir); err != nil {
 		return nil, err
 	}
 	run, err := history.ReadRun(history.PlanOf(path))

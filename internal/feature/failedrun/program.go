@@ -13,14 +13,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/feature/worlds"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
@@ -100,7 +98,7 @@ func oldHuntCall(m history.Manifest) (call caller.Call, ok bool) {
 var ErrUnknownTarget = errors.New("use the program that recorded it, in a checkout of its project")
 
 // Build builds the program that replays the run, unless the options have one. Each step calls it.
-func (r *Run) Build() (err error) {
+func (r *Run) Build() error {
 	if r.options.Worker.Path != "" {
 		return nil
 	}
@@ -108,16 +106,13 @@ func (r *Run) Build() (err error) {
 		return r.buildTest(call)
 	}
 	m, catalog := r.Manifest, r.options.Catalog
-	trial := harness.Trial{Nodes: len(m.Nodes), Settings: m.Settings}
-	if trial.Target, err = catalog.Target(m.Asked()); err != nil {
+	target, err := catalog.Target(m.Asked())
+	if err != nil {
 		return fmt.Errorf("%s: %w; %w", r.Dir, err, ErrUnknownTarget)
 	}
 	r.NameTargetFile()
-	request := worlds.Request{Name: m.World}
-	if catalog.World != nil {
-		request.Lookup = func(name string) (cluster.World, error) { return catalog.World(spec.Trial{World: name}, trial.Target) }
-	}
-	if trial, err = worlds.Choose(r.ctx, trial, request); err != nil {
+	trial, err := worker.TrialToExamine(r.ctx, catalog, spec.Trial{World: m.World, Nodes: len(m.Nodes), Settings: m.Settings}, target)
+	if err != nil {
 		return err
 	}
 	return r.BuildFor(trial)

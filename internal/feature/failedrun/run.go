@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"path/filepath"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -17,9 +16,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
+	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
@@ -62,13 +61,7 @@ type Run struct {
 func Open(ctx context.Context, dir string, options Options) (_ *Run, err error) {
 	r := &Run{name: dir, ctx: ctx, options: options}
 	r.options.Progress = cmp.Or(options.Progress, io.Discard)
-	if r.Dir, err = filepath.Abs(dir); err == nil {
-		r.Dir, err = filepath.EvalSymlinks(r.Dir) // runs/latest will point to another run
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s does not exist; give a run directory, such as runs/%s", dir, history.LatestLink)
-	}
-	if err = cmp.Or(err, fileversion.CheckDir(dir)); err != nil {
+	if r.Dir, err = worker.FindRun(dir); err != nil {
 		return nil, err
 	}
 	if r.seed, err = readSeed(r.Dir); err != nil {

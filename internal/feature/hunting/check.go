@@ -242,7 +242,7 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 		return nil, err
 	}
 	binary, unpatched, err := worker.ThisTest(ctx, c.id, c.trial.World, options.Progress)
-	if err == nil && worker.NeedsPatchedRuntime(c.trial.Target) {
+	if err == nil && programs.Unmodified(c.trial.Target) {
 		err = unpatched
 	}
 	if err != nil {

@@ -142,8 +142,8 @@ func New(ctx context.Context, c Config) *Mix {
 	if m.virtual && len(m.nodes) > 0 && len(m.faults.forSize(outages, 1)) > 0 {
 		m.nodes = append(slices.Clip(m.nodes), singleNode)
 	}
-	m.posix = m.faults != nil && (c.TriesPOSIX || policy.Of(m.target.Claim).POSIX()) && (!m.virtual || isUnmodified(m.target))
-	m.freeServer = m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && isUnmodified(m.target)
+	m.posix = m.faults != nil && (c.TriesPOSIX || policy.Of(m.target.Claim).POSIX()) && (!m.virtual || programs.Unmodified(m.target))
+	m.freeServer = m.virtual && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0 && programs.Unmodified(m.target)
 	if m.freeServer {
 		m.values = newValueSupport(ctx, c, m.fixed)
 		f := m.fixed
@@ -153,11 +153,6 @@ func New(ctx context.Context, c Config) *Mix {
 		}
 	}
 	return m
-}
-
-// isUnmodified reports whether the target's nodes use the simulation's operating system, unlike a [cluster.Program.Run].
-func isUnmodified(target harness.Target) bool {
-	return programs.Kinds(target).Main || programs.UsesProcesses(target)
 }
 
 // fieldsOf returns the settings of t that every seed keeps.

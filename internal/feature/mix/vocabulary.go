@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/trial/triggers"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/nemesis"
@@ -122,7 +123,7 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	if virtual {
 		v[members] = append(v[members], supported(simulatedMemberWords, "")...)
 	}
-	if !virtual || isUnmodified(c.Trial.Target) { // a Program.Run gets them only by name
+	if !virtual || programs.Unmodified(c.Trial.Target) { // a Program.Run gets them only by name
 		v[diskErrors] = supported(diskWords, "")
 	}
 	if len(c.Trial.Target.Moments) > 0 {

@@ -63,6 +63,10 @@ func UsesProcesses(target harness.Target) bool {
 	return kinds.Separate || kinds.Package
 }
 
+// Unmodified reports whether the target's nodes use the simulation's operating system, unlike a [cluster.Program.Run].
+// They cannot be simulated at all without the patched runtime.
+func Unmodified(target harness.Target) bool { return UsesProcesses(target) || Kinds(target).Main }
+
 // Packages returns the programs with a Package among those of the trial's nodes, their upgrades, and
 // their variants with one setting changed. It leaves out invalid programs, which a trial reports.
 func Packages(trial harness.Trial, world string) (programs []cluster.Program) {

@@ -3,8 +3,10 @@ package worker
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -17,8 +19,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
@@ -61,16 +65,11 @@ func Self(ctx context.Context, program string, trial harness.Trial, progress io.
 		return binary, nil
 	case ctx.Err() != nil:
 		return pool.Binary{}, err
-	case NeedsPatchedRuntime(trial.Target):
+	case programs.Unmodified(trial.Target):
 		return pool.Binary{}, fmt.Errorf("cannot build this program for the simulation (--world process does not need that): %w", err)
 	}
 	WarnNotDeterministic(progress, err)
 	return running(trial.World, arguments)
-}
-
-// NeedsPatchedRuntime reports whether the target cannot be simulated at all without the patched runtime.
-func NeedsPatchedRuntime(target harness.Target) bool {
-	return programs.UsesProcesses(target) || programs.Kinds(target).Main
 }
 
 // running returns the running executable as a worker.
@@ -131,6 +130,18 @@ func showBuild(progress io.Writer) (stop func()) {
 // StartDir is the working directory in which this process started. For a test, that is the
 // directory of its package.
 var StartDir, _ = os.Getwd()
+
+// FindRun returns the real path of a run directory that the user has named, and checks the versions of its files.
+func FindRun(dir string) (string, error) {
+	path, err := filepath.Abs(dir) // a test's worker runs in another directory
+	if err == nil {
+		path, err = filepath.EvalSymlinks(path) // runs/latest will point to another run
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("%s does not exist; give a run directory, such as runs/%s", dir, history.LatestLink)
+	}
+	return path, cmp.Or(err, fileversion.CheckDir(dir))
+}
 
 // InPackage shortens a path within a directory.
 func InPackage(dir, path string) string {
