@@ -34,11 +34,7 @@ func (m *Mix) drawLossBound(d *draw) (p plan, ok bool) {
 
 // boundedWorkloads returns the hunt's workloads whose claim has such a bound.
 func (m *Mix) boundedWorkloads() []string {
-	names := xslices.Map(m.workloads, func(w option[string]) string { return w.value })
-	if len(names) == 0 {
-		names = []string{m.fixed.Workload}
-	}
-	return xslices.Filter(names, func(name string) bool { return m.policy(name).Needs(guarantee.FaultsApart | guarantee.Leaders) })
+	return xslices.Filter(m.possibleWorkloads(), func(name string) bool { return m.policy(name).Needs(guarantee.FaultsApart | guarantee.Leaders) })
 }
 
 // lossBoundFaults returns the faults of such a trial, and the time that they add to it. That is zero if the

@@ -25,7 +25,6 @@ var valueSizes = []option[int]{{0, 28}, {1 << 10, 6}, {8 << 10, 4}, {agedValueSi
 // A valueSupport finds out which values a system can store. That its client can send payloads proves little: a
 // target file does not say whether the server expects integers, or limits their length.
 type valueSupport struct {
-	run      func(spec.Trial) (checker.Result, error)
 	sendable map[string]bool // by workload
 
 	checks sync.Map // from a sizedWorkload to its func() error, which runs once
@@ -41,7 +40,7 @@ func newValueSupport(ctx context.Context, c Config, fixed spec.Trial) *valueSupp
 	if c.Run == nil || fixed.ValueSize != 0 || c.Trial.ValueSize != 0 || fixed.Age != 0 {
 		return nil
 	}
-	v := &valueSupport{run: c.Run, sendable: map[string]bool{}}
+	v := &valueSupport{sendable: map[string]bool{}}
 	for _, workload := range c.Workloads {
 		_, known := harness.Serves(ctx, c.Trial.Target, workload)
 		v.sendable[workload.Name()] = known && harness.CheckValueSize(ctx, c.Trial.Target, workload, agedValueSize) == nil
@@ -71,12 +70,12 @@ func (m *Mix) tryValues(workload string, size int) error {
 	t.Workload, t.ValueSize, t.Nodes, t.Seed = workload, size, cmp.Or(t.Nodes, m.fewestNodes()), 1
 	t.Nemesis, t.Interval, t.Waits, t.Operations = "none", 0, nil, 0
 	t.Rate, t.Warmup, t.Duration, t.Recovery = 30, warmup, time.Second, m.recovery()
-	result, err := m.values.run(t)
+	result, err := m.run(t)
 	switch {
 	case err != nil:
 	case result.AsClaimed == checker.Undecided:
 		err = errors.New(result.Why())
-	case result.AsClaimed == checker.NotAsClaimed && size == harness.MinValueSize && !m.values.failsWithIntegers(t, result):
+	case result.AsClaimed == checker.NotAsClaimed && size == harness.MinValueSize && !m.failsWithIntegers(t, result):
 		err = errors.New("a trial without faults failed")
 	default:
 		return nil
@@ -86,9 +85,9 @@ func (m *Mix) tryValues(workload string, size int) error {
 
 // failsWithIntegers reports whether a trial shows all the anomalies of its result without payloads too. A bug that
 // needs no faults must not keep the hunt from trying large values.
-func (v *valueSupport) failsWithIntegers(t spec.Trial, result checker.Result) bool {
+func (m *Mix) failsWithIntegers(t spec.Trial, result checker.Result) bool {
 	t.ValueSize = 0
-	plain, err := v.run(t)
+	plain, err := m.run(t)
 	return err == nil && plain.AsClaimed == checker.NotAsClaimed && !slices.ContainsFunc(result.Violations, func(a anomaly.Violation) bool {
 		return !slices.ContainsFunc(plain.Violations, func(b anomaly.Violation) bool { return a.Anomaly == b.Anomaly })
 	})

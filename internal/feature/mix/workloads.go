@@ -60,13 +60,16 @@ func (m *Mix) Workloads() []string {
 
 func (m *Mix) policy(workload string) policy.Policy { return policy.For(m.target.Claim, workload) }
 
-// policies returns those of the workloads that seeds may run.
-func (m *Mix) policies() []policy.Policy {
+// possibleWorkloads returns the names of the workloads that seeds may run.
+func (m *Mix) possibleWorkloads() []string {
 	if len(m.workloads) == 0 {
-		return []policy.Policy{m.policy(m.fixed.Workload)}
+		return []string{m.fixed.Workload}
 	}
-	return xslices.Map(m.Workloads(), m.policy)
+	return m.Workloads()
 }
+
+// policies returns those of the workloads that seeds may run.
+func (m *Mix) policies() []policy.Policy { return xslices.Map(m.possibleWorkloads(), m.policy) }
 
 // needs reports whether one of those policies needs a trial to do something.
 func (m *Mix) needs(what guarantee.Needs) bool {
