@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/promises"
 )
 
@@ -14,9 +15,7 @@ func poolEvidence(runs []Run) (totals checker.Promises, pooled []Run) {
 	for _, run := range runs {
 		tally.Add(run.Seed, run.Promises)
 	}
-	for _, total := range tally {
-		totals = append(totals, total.Promise)
-	}
+	totals = xslices.Map(tally, func(total *promises.Total) checker.Promise { return total.Promise })
 	for _, run := range runs {
 		if run.AsClaimed == checker.Undecided && tally.MakesUpFor(run.Promises) {
 			run.AsClaimed, run.Why = checker.AsClaimed, ""

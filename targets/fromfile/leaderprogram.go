@@ -160,11 +160,7 @@ func (l *leaderPrograms) close() {
 	l.mu.Lock()
 	l.closed = true
 	l.mu.Unlock()
-	var closing sync.WaitGroup
-	for _, p := range l.byNode {
-		closing.Go(func() { _ = p.client.Close() })
-	}
-	closing.Wait()
+	concurrently.Do(slices.Collect(maps.Values(l.byNode)), func(p *leaderProgram) { _ = p.client.Close() })
 	l.requests.Wait()
 }
 

@@ -30,14 +30,11 @@ func (s *system) leader(ctx context.Context, c cluster.Cluster) (cluster.Node, e
 // left out only if it names its shard: otherwise a lower term may be that of another shard.
 func (s *system) leaders(ctx context.Context, c cluster.Cluster) ([]cluster.Node, error) {
 	claims, err := s.leaderships(ctx, c)
-	var leaders []cluster.Node
-	for _, claim := range claims {
+	leaders := xslices.FilterMap(claims, func(claim harness.Leadership) (cluster.Node, bool) {
 		deposed := claim.Shard != "" && claim.Term < newest(claims, claim.Shard).Term
-		if !deposed && !slices.Contains(leaders, claim.Node) {
-			leaders = append(leaders, claim.Node)
-		}
-	}
-	return leaders, err
+		return claim.Node, !deposed
+	})
+	return xslices.Distinct(leaders), err
 }
 
 // newest returns the first of the claims to a shard, of which there must be one.

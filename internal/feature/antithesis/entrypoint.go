@@ -35,7 +35,8 @@ func (s Suite) entryPointPlan(c cluster.Cluster) drivers.Plan {
 	switch {
 	case len(workload) > 0: // The faults end with it.
 		follow := func(ctx context.Context, _ drivers.Call) error {
-			awaitExit(ctx, c, workload)
+			for isRunning(c, workload) && concurrently.Sleep(ctx, exitPoll) {
+			}
 			return nil // It may also last as long as the trial.
 		}
 		plan.Once = &drivers.Driver{Name: "entry point", Run: follow, Timeout: unlimited, Contained: true}
@@ -59,14 +60,6 @@ func (s Suite) entryPointPlan(c cluster.Cluster) drivers.Plan {
 
 func isRunning(c cluster.Cluster, nodes []cluster.Node) bool {
 	return slices.ContainsFunc(nodes, func(node cluster.Node) bool { return c.State(node) != cluster.Exited })
-}
-
-func awaitExit(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) {
-	for isRunning(c, nodes) {
-		if !concurrently.Sleep(ctx, exitPoll) {
-			return
-		}
-	}
 }
 
 // awaitTraffic returns an error if nodes that have used their links neither do so again in time, nor exit. Assertions

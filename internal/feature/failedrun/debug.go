@@ -1,6 +1,7 @@
 package failedrun
 
 import (
+	"cmp"
 	"context"
 	"debug/buildinfo"
 	"errors"
@@ -129,10 +130,7 @@ func awaitStop(ctx context.Context, dir string, ended <-chan error) (inspect.Sto
 		case <-ctx.Done():
 			return inspect.Stopped{}, context.Cause(ctx)
 		case err := <-ended:
-			if err == nil {
-				err = errNeverStopped
-			}
-			return inspect.Stopped{}, err
+			return inspect.Stopped{}, cmp.Or(err, errNeverStopped)
 		}
 	}
 }

@@ -14,7 +14,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
@@ -246,14 +248,10 @@ func (x *explainer) fits(deadline time.Time) bool {
 // continueUntil runs continuations for as long as they are needed and fit.
 func (x *explainer) continueUntil(deadline time.Time) {
 	defer x.progress.Show(x.status)()
-	var all sync.WaitGroup
-	for range x.parallel {
-		all.Go(func() {
-			for x.step(deadline) {
-			}
-		})
-	}
-	all.Wait()
+	concurrently.Do(xslices.Indices[int](x.parallel), func(int) {
+		for x.step(deadline) {
+		}
+	})
 }
 
 // minLag is the least number of continuations that may run at once. More than there are cores keeps those busy.

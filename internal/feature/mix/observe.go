@@ -2,7 +2,6 @@ package mix
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"math/bits"
@@ -14,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/trial/triggers"
@@ -44,10 +44,8 @@ func observe(runDir string) (seen observation) {
 		return seen
 	}
 	var probes history.Probes
-	for name, value := range map[string]any{history.ResultFile: &seen.Result, history.ProbesFile: &probes} {
-		text, _ := os.ReadFile(filepath.Join(runDir, name))
-		_ = json.Unmarshal(text, value)
-	}
+	_ = textfile.ReadJSON(filepath.Join(runDir, history.ResultFile), &seen.Result)
+	_ = textfile.ReadJSON(filepath.Join(runDir, history.ProbesFile), &probes)
 	states := map[string]bool{}
 	note := func(parts ...any) { states[fmt.Sprintln(parts...)] = true }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
@@ -119,10 +120,6 @@ func (r *Run) callers() (places []string) {
 }
 
 func isMachinery(frame runtime.Frame) bool {
-	for _, prefix := range machinery {
-		if strings.HasPrefix(frame.Function, prefix) {
-			return !strings.HasSuffix(frame.File, "_test.go")
-		}
-	}
-	return false
+	inPackage := func(prefix string) bool { return strings.HasPrefix(frame.Function, prefix) }
+	return slices.ContainsFunc(machinery, inPackage) && !strings.HasSuffix(frame.File, "_test.go")
 }

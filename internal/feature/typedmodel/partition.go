@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // A piece is an operation as the model's Partition returns it, which may split, rewrite, drop or invent operations.
@@ -61,13 +63,9 @@ func traced(parts [][]porcupine.Operation, given []porcupine.Operation) [][]piec
 		}
 		return noSource
 	}
-	pieces := make([][]piece, len(parts))
-	for i, part := range parts {
-		for _, o := range part {
-			pieces[i] = append(pieces[i], piece{o, sourceOf(o)})
-		}
-	}
-	return pieces
+	return xslices.Map(parts, func(part []porcupine.Operation) []piece {
+		return xslices.Map(part, func(o porcupine.Operation) piece { return piece{o, sourceOf(o)} })
+	})
 }
 
 // eventsOf returns the calls and returns in the order of time, with calls first at the same instant. The Id is the

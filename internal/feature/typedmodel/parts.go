@@ -1,6 +1,7 @@
 package typedmodel
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
@@ -157,10 +159,7 @@ func (r *recorded) partitionGroup(group []porcupine.Operation, standIns []any) e
 	r.dropped += max(0, dropped-pieces[noSource])
 	r.hasUnplaced = r.hasUnplaced || len(missing) > 0
 	for _, part := range parts {
-		var operations []porcupine.Operation
-		for _, p := range part {
-			operations = append(operations, r.pieceOperation(p, given))
-		}
+		operations := xslices.Map(part, func(p piece) porcupine.Operation { return r.pieceOperation(p, given) })
 		if len(missing) > 0 {
 			operations = append(operations, r.unplacedOperation(missing, part, given))
 		}
@@ -191,12 +190,7 @@ func (r *recorded) pieceOperation(p piece, given []porcupine.Operation) porcupin
 
 // unplacedOperation returns the earliest of the missing operations, on the clock of the partition.
 func (r *recorded) unplacedOperation(missing []porcupine.Operation, part []piece, given []porcupine.Operation) porcupine.Operation {
-	first := missing[0]
-	for _, o := range missing {
-		if o.Call < first.Call {
-			first = o
-		}
-	}
+	first := slices.MinFunc(missing, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
 	call := int64(math.MaxInt64)
 	for _, p := range part {
 		if p.source == noSource || given[p.source].Return >= first.Call {

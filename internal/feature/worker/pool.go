@@ -3,7 +3,6 @@ package worker
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -17,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
@@ -145,8 +145,7 @@ func (p *Pool) runAging(trial spec.Trial, until int) (agedDisks, error) {
 	outcome.Discard()
 	entries, err := os.ReadDir(dir.Path)
 	var disks agedDisks
-	text, _ := os.ReadFile(filepath.Join(dir.Path, aging.StartsFile)) // the outcome says why there is none
-	_ = json.Unmarshal(text, &disks.starts)
+	_ = textfile.ReadJSON(filepath.Join(dir.Path, aging.StartsFile), &disks.starts) // the outcome says why there is none
 	for _, entry := range entries {
 		if writes, err := strconv.Atoi(entry.Name()); err == nil {
 			disks = agedDisks{filepath.Join(dir.Path, entry.Name()), writes, append(disks.starts, aging.Start{Writes: writes})}
