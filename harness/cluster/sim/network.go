@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/holds"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -27,7 +28,7 @@ type network struct {
 	healthy map[cluster.Link]*link
 	hosts   []cluster.Node // the nodes, their companions, cluster.Clients, and "" for the clients that bypass the links
 	storms  stormDetector
-	holds   holds
+	holds   holds.List[link, conn]
 
 	inspection *inspect.Session // may be nil
 	onPacket   func()           // likewise

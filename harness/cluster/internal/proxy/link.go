@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/holds"
 )
 
 // burst is how far the throttle may run ahead, and how much it lets pass at a
@@ -22,7 +23,7 @@ type link struct {
 	packets atomic.Int64 // see Network.Usage
 	faulted atomic.Int64
 	sender  *Power
-	holds   *holds // of the network
+	holds   *holds.List[link, connection] // of the network
 }
 
 type condition struct {
@@ -36,7 +37,7 @@ type condition struct {
 }
 
 func newLink() *link {
-	l := &link{sender: newPower(), holds: new(holds)}
+	l := &link{sender: newPower(), holds: new(holds.List[link, connection])}
 	l.current.Store(&condition{changed: make(chan struct{})})
 	return l
 }

@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/holds"
 )
 
 // ErrNoLoss is why a link cannot have a condition.
@@ -24,7 +25,7 @@ type Network struct {
 	links   map[cluster.Link]*link
 	proxies []*proxy
 
-	holds    holds
+	holds    holds.List[link, connection]
 	setting  sync.Mutex // serializes changes of conditions
 	supplies sync.Map   // the *Power of each node
 }
