@@ -60,17 +60,8 @@ func (c *connection) awaitPower(over <-chan struct{}) (*boot, bool) {
 		if !b.lost.Load() {
 			return b, true
 		}
-		select {
-		case <-b.restored:
-		case <-over:
-		case <-c.ctx.Done():
-		}
-		select {
-		case <-over: // also if the power has returned since
+		if !c.await(over, b.restored, nil) {
 			return nil, false
-		case <-c.ctx.Done():
-			return nil, false
-		default:
 		}
 	}
 }

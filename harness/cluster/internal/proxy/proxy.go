@@ -228,18 +228,8 @@ func (p *proxy) dial(c *connection, over <-chan struct{}, b *boot) (*net.TCPConn
 		if there.Cut == cluster.Whole && back.Cut == cluster.Whole {
 			break
 		}
-		select {
-		case <-there.changed:
-		case <-back.changed:
-		case <-over:
-		case <-c.ctx.Done():
-		}
-		select {
-		case <-over: // also if the links have healed since
+		if !c.await(over, there.changed, back.changed) {
 			return nil, false
-		case <-c.ctx.Done():
-			return nil, false
-		default:
 		}
 	}
 	if b.lost.Load() {
@@ -252,6 +242,22 @@ func (p *proxy) dial(c *connection, over <-chan struct{}, b *boot) (*net.TCPConn
 	}
 	destination := socket.(*net.TCPConn)
 	return destination, c.add(destination)
+}
+
+// await waits for either of two changes, and reports whether the source still wants the connection.
+func (c *connection) await(over, change, other <-chan struct{}) bool {
+	select {
+	case <-change:
+	case <-other:
+	case <-over:
+	case <-c.ctx.Done():
+	}
+	select {
+	case <-over: // also if the power has returned or the links have healed since
+		return false
+	default:
+		return c.ctx.Err() == nil
+	}
 }
 
 // A connection is one that a proxy carries: two sockets, back to back.
