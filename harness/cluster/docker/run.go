@@ -108,11 +108,9 @@ func (r *run) awaitExit() {
 
 // End waits for the last words.
 func (r *run) End() lifecycle.Ending {
-	timer := time.NewTimer(outputTimeout)
-	defer timer.Stop()
 	select {
 	case <-r.stdio.copied:
-	case <-timer.C:
+	case <-time.After(outputTimeout):
 	}
 	r.stdio.Close()
 	ending := lifecycle.Exit(int(r.status), r.err)

@@ -33,12 +33,10 @@ func (n *Node[R]) Stop(ctx context.Context, timeout time.Duration) (status strin
 	if l == nil {
 		return "", err
 	}
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
 	select {
 	case <-l.gone:
 		return l.status, nil
-	case <-timer.C:
+	case <-time.After(timeout):
 	}
 	defer n.Hold()()
 	if n.last != l {
