@@ -5,14 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // maxBacklog bounds the commands kept for replicas that follow or come back; one
@@ -81,29 +82,20 @@ func (s *server) run(ctx context.Context, listener net.Listener) error {
 
 // serve answers one connection, of a client, an observer or a peer.
 func (s *server) serve(ctx context.Context, conn *line.Conn) {
-	for {
-		request, err := conn.Receive()
-		if err != nil {
-			return
-		}
-		var reply string
+	conn.Respond(func(request []string) string {
 		switch request[0] {
 		case "ping":
-			reply = s.pinged(request[1:])
+			return s.pinged(request[1:])
 		case "vote":
-			reply = s.votes(request[1:])
+			return s.votes(request[1:])
 		case "promote":
-			reply = s.promoted(request[1:])
+			return s.promoted(request[1:])
 		case "sync":
 			s.stream(ctx, conn, request[1:])
-			return
-		default:
-			reply = s.answer(request)
+			return line.HangUp
 		}
-		if conn.Send(reply) != nil {
-			return
-		}
-	}
+		return s.answer(request)
+	})
 }
 
 // answer serves clients if this node is the primary.
@@ -160,23 +152,12 @@ func (p primary) SetBoth(key1 string, value1 int64, key2 string, value2 int64) e
 	return p.commit(fmt.Sprintf("set %s %d %s %d", key1, value1, key2, value2))
 }
 
-func (p primary) CompareAndSet(key string, old, new int64) (*workloads.Mismatch, error) {
-	if value, found := p.Get(key); !found || value != old {
-		return &workloads.Mismatch{Value: value, Found: found}, nil
-	}
-	return nil, p.Set(key, new)
-}
-
 func (p primary) Add(element int64) error {
 	return p.commit(fmt.Sprintf("add %d", element))
 }
 
 func (p primary) Elements() []int64 {
-	elements := make([]int64, 0, len(p.store.elements))
-	for element := range p.store.elements {
-		elements = append(elements, element)
-	}
-	return elements
+	return slices.Collect(maps.Keys(p.store.elements))
 }
 
 func (p primary) Enqueue(queue string, element int64) error {

@@ -11,7 +11,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // A server is a node.
@@ -72,31 +71,23 @@ func (s *server) run(ctx context.Context, listener net.Listener) error {
 
 // serve answers one connection, of a client or a peer.
 func (s *server) serve(_ context.Context, conn *line.Conn) {
-	for {
-		request, err := conn.Receive()
-		if err != nil {
-			return
-		}
-		var reply string
+	conn.Respond(func(request []string) string {
 		switch request[0] {
 		case "ping":
-			reply = "pong"
+			return "pong"
 		case "merge":
-			reply = s.merged(request[1:])
+			return s.merged(request[1:])
 		case "compare":
-			reply = s.compared(request[1:])
-		default:
-			s.mu.Lock()
-			reply = line.Answer(local{s}, request)
-			s.mu.Unlock()
-			if s.file.Sync() != nil {
-				return
-			}
+			return s.compared(request[1:])
 		}
-		if conn.Send(reply) != nil {
-			return
+		s.mu.Lock()
+		reply := line.Answer(local{s}, request)
+		s.mu.Unlock()
+		if s.file.Sync() != nil {
+			return line.HangUp
 		}
-	}
+		return reply
+	})
 }
 
 // merge keeps the entries that are newer than the node's own, and returns how
@@ -141,13 +132,6 @@ func (l local) Set(key string, value int64) error {
 // SetBoth writes two entries, which spread each for itself.
 func (l local) SetBoth(key1 string, value1 int64, key2 string, value2 int64) error {
 	return errors.Join(l.Set(key1, value1), l.Set(key2, value2))
-}
-
-func (l local) CompareAndSet(key string, old, new int64) (*workloads.Mismatch, error) {
-	if value, found := l.Get(key); !found || value != old {
-		return &workloads.Mismatch{Value: value, Found: found}, nil
-	}
-	return nil, l.Set(key, new)
 }
 
 func (l local) Add(value int64) error { return l.put(element(value)) }

@@ -66,12 +66,7 @@ func ping(ctx context.Context, peer *line.Peer) {
 
 // serve answers one connection, of a client or a peer.
 func (s server) serve(ctx context.Context, conn *line.Conn) {
-	for {
-		request, err := conn.Receive()
-		if err != nil || conn.Send(s.reply(ctx, request)) != nil {
-			return
-		}
-	}
+	conn.Respond(func(request []string) string { return s.reply(ctx, request) })
 }
 
 // reply carries out a request: those of package line, those to an acceptor, and

@@ -3,8 +3,6 @@ package paxos
 import (
 	"strconv"
 	"strings"
-
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // A state is what a register holds: numbers by name. One is the value under its key, if it
@@ -44,13 +42,6 @@ func (s state) Set(key string, value int64) error {
 func (s state) SetBoth(key1 string, value1 int64, key2 string, value2 int64) error {
 	s[key1], s[key2] = value1, value2
 	return nil
-}
-
-func (s state) CompareAndSet(key string, old, new int64) (*workloads.Mismatch, error) {
-	if value, found := s[key]; !found || value != old {
-		return &workloads.Mismatch{Value: value, Found: found}, nil
-	}
-	return nil, s.Set(key, new)
 }
 
 func (s state) Add(element int64) error {

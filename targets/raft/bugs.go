@@ -164,7 +164,7 @@ func (s *server) readEarly(request []string, command []byte) string {
 	return reply
 }
 
-// A blindState is a state with BlindCAS.
+// A blindState is a state with BlindCAS. It implements line.Swapper.
 type blindState struct{ state }
 
 func (s blindState) CompareAndSet(key string, _, new int64) (*workloads.Mismatch, error) {

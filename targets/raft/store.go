@@ -14,7 +14,6 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	"github.com/rashomon-io/rashomon/targets/internal/line"
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // A state is what the commands of the log have made, up to some index. It
@@ -55,13 +54,6 @@ func (s state) Set(key string, value int64) error {
 func (s state) SetBoth(key1 string, value1 int64, key2 string, value2 int64) error {
 	s.values[key1], s.values[key2] = value1, value2
 	return nil
-}
-
-func (s state) CompareAndSet(key string, old, new int64) (*workloads.Mismatch, error) {
-	if value, found := s.values[key]; !found || value != old {
-		return &workloads.Mismatch{Value: value, Found: found}, nil
-	}
-	return nil, s.Set(key, new)
 }
 
 func (s state) Add(element int64) error {

@@ -83,12 +83,7 @@ func (n *Node) Run(ctx context.Context, listener net.Listener, protocol Protocol
 	begin()
 	n.Later(n.watch)
 	err := line.Serve(ctx, listener, func(ctx context.Context, conn *line.Conn) {
-		for {
-			request, err := conn.Receive()
-			if err != nil || conn.Send(n.answer(ctx, request)) != nil {
-				return
-			}
-		}
+		conn.Respond(func(request []string) string { return n.answer(ctx, request) })
 	})
 	cancel()
 	n.later.Wait()

@@ -135,6 +135,22 @@ func (c *Conn) Call(ctx context.Context, words ...string) ([]string, error) {
 	return reply, err
 }
 
+// HangUp is the answer that makes Respond return without a reply.
+const HangUp = ""
+
+// Respond sends the answer to each request, until the connection breaks or the answer is HangUp.
+func (c *Conn) Respond(answer func(request []string) string) {
+	for {
+		request, err := c.Receive()
+		if err != nil {
+			return
+		}
+		if reply := answer(request); reply == HangUp || c.Send(reply) != nil {
+			return
+		}
+	}
+}
+
 // Serve accepts connections and hands each to handle, in a goroutine of its own,
 // until ctx ends or accepting fails. It closes the listener and every connection,
 // and returns when the last handle has. The end of ctx is not an error.

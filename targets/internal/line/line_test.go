@@ -192,13 +192,6 @@ func (m *memory) SetBoth(key1 string, value1 int64, key2 string, value2 int64) e
 	return errors.Join(m.Set(key1, value1), m.Set(key2, value2))
 }
 
-func (m *memory) CompareAndSet(key string, old, new int64) (*workloads.Mismatch, error) {
-	if value, found := m.Get(key); !found || value != old {
-		return &workloads.Mismatch{Value: value, Found: found}, nil
-	}
-	return nil, m.Set(key, new)
-}
-
 func (m *memory) Add(element int64) error {
 	m.elements = append(m.elements, element)
 	return nil

@@ -14,11 +14,24 @@ type Store interface {
 	Set(key string, value int64) error
 	// SetBoth sets two keys, at once as far as the store can.
 	SetBoth(key1 string, value1 int64, key2 string, value2 int64) error
-	// CompareAndSet returns nil, or what was there instead of old, or why
-	// nobody knows.
-	CompareAndSet(key string, old, new int64) (*workloads.Mismatch, error)
 	Add(element int64) error
 	Elements() []int64
+}
+
+// A Swapper is a Store that does not compare and set by Get and Set.
+type Swapper interface {
+	CompareAndSet(key string, old, new int64) (*workloads.Mismatch, error)
+}
+
+// compareAndSet returns nil, or what was there instead of old, or why nobody knows.
+func compareAndSet(store Store, key string, old, new int64) (*workloads.Mismatch, error) {
+	if swapper, ok := store.(Swapper); ok {
+		return swapper.CompareAndSet(key, old, new)
+	}
+	if value, found := store.Get(key); !found || value != old {
+		return &workloads.Mismatch{Value: value, Found: found}, nil
+	}
+	return nil, store.Set(key, new)
 }
 
 // A Coordinator is a Store that has queues and locks, too.
@@ -93,7 +106,7 @@ func Answer(store Store, request []string) string {
 	case "set":
 		return done(store.Set(key, numbers[0]))
 	case "cas":
-		saw, err := store.CompareAndSet(key, numbers[0], numbers[1])
+		saw, err := compareAndSet(store, key, numbers[0], numbers[1])
 		switch {
 		case err != nil || saw == nil:
 			return done(err)
