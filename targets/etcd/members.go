@@ -3,7 +3,6 @@ package etcd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -76,20 +75,13 @@ func (r *registry) withLeader(ctx context.Context, c cluster.Cluster, node clust
 	if err != nil {
 		return err
 	}
-	client, err := dial(c.Address(first))
-	if err != nil {
-		return err
-	}
-	list, err := client.MemberList(ctx)
-	if err == nil {
-		i := slices.IndexFunc(list.Members, func(m *etcdserverpb.Member) bool { return r.nodeOf(m) == node })
-		if i < 0 {
-			err = do(client, nil)
-		} else {
-			err = do(client, list.Members[i])
+	return onMember(c, first, func(client *clientv3.Client) error {
+		list, err := client.MemberList(ctx)
+		if err != nil {
+			return err
 		}
-	}
-	return errors.Join(err, client.Close())
+		return do(client, xslices.Find(list.Members, func(m *etcdserverpb.Member) bool { return r.nodeOf(m) == node }))
+	})
 }
 
 // join is Target.Join. A member begins as a learner, and has a vote once it has the log.
