@@ -50,8 +50,7 @@ func planBackground(decks []*rotation, foreground []fault, nodes []cluster.Node,
 	slices.Sort(times) // foreground faults may overlap
 	for i, begin := range times {
 		f := decks[i%len(decks)].deal(rng)
-		f.order = slices.Clone(nodes)
-		rng.Shuffle(len(nodes), func(i, j int) { f.order[i], f.order[j] = f.order[j], f.order[i] })
+		f.order = shuffled(rng, nodes)
 		f.background, f.begin, f.end = true, begin, last
 		if i+backgroundSpan < len(times) {
 			f.end = times[i+backgroundSpan]

@@ -156,8 +156,7 @@ func (s Schedule) planCases(stage harness.Stage, layout *roleLayout) (faults []f
 	if len(round) == 0 {
 		return nil, nil, 0
 	}
-	order := slices.Clone(nodes)
-	rng.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+	order := shuffled(rng, nodes)
 	next := map[*Family]int{} // the index in order of the family's next victim, if the leader is unknown
 	count := cmp.Or(s.cases.Count, len(round))
 	for i := range max(count, len(round)) {

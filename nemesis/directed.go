@@ -146,8 +146,7 @@ func (o *orders) deal(p pick) (fault, error) {
 	} else if f.shape.rolls {
 		f.length = cmp.Or(f.length, rollingDowntime)
 	}
-	f.order, f.ordered = slices.Clone(nodes), true
-	stage.Rand.Shuffle(len(nodes), func(i, j int) { f.order[i], f.order[j] = f.order[j], f.order[i] })
+	f.order, f.ordered = shuffled(stage.Rand, nodes), true
 	if f.delay != 0 {
 		f.Condition = cluster.Condition{Delay: f.delay}
 	}

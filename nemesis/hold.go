@@ -55,7 +55,7 @@ func (p *player) hold(ctx context.Context, f fault) {
 	}
 	p.steps = slices.DeleteFunc(p.steps, func(s step) bool { return s.heal && s.fault.number == f.number })
 	began, set := make(chan sites.HeldWrite, 1), time.Now()
-	wait := min(max(f.end-f.begin, f.write.Waited+minWriteWait), p.stage.Duration-p.elapsed())
+	wait := min(max(f.end-f.begin, f.write.Waited+minWriteWait), p.stage.Duration-p.now())
 	f.release = holder.Hold(sites.Hold{Links: f.hit.Links, Quiet: f.quiet, Skip: f.write.Skipped, Cut: f.cutsAtOnce(), Reply: f.family == &lostReply, Began: began})
 	p.inForce[f.number], p.busy[f.number] = f, false
 	go func() {
@@ -77,9 +77,6 @@ func (p *player) hold(ctx context.Context, f fault) {
 
 // cutsAtOnce reports whether a fault that holds a connection resets it at its write.
 func (f fault) cutsAtOnce() bool { return f.mode == sites.Cut || f.mode == marks.Reset }
-
-// elapsed returns the present time in the plan.
-func (p *player) elapsed() time.Duration { return time.Since(p.began) - p.postponed }
 
 // endWait records a fault whose hold was set at the given time, and plans its end. The write is zero if none came.
 func (p *player) endWait(ctx context.Context, f fault, set time.Time, write sites.HeldWrite) {
@@ -104,7 +101,7 @@ func (p *player) endWait(ctx context.Context, f fault, set time.Time, write site
 	}
 	p.stage.Record(event)
 
-	if from := p.elapsed() - event.Took; f.cutsAtOnce() {
+	if from := p.now() - event.Took; f.cutsAtOnce() {
 		f.end = from
 	} else {
 		f.end = min(from+f.end-f.begin, p.stage.Duration)

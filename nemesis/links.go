@@ -47,13 +47,8 @@ var clients = []cluster.Node{cluster.Clients}
 func clientsOfAll(order []cluster.Node) Victims      { return Victims{order, between(clients, order)} }
 func clientsOfFirst(order []cluster.Node) Victims    { return clientsOfAll(order[:1]) }
 func clientsOfMinority(order []cluster.Node) Victims { return clientsOfAll(order[:minority(order)]) }
-func answersOfFirst(order []cluster.Node) Victims {
-	return Victims{order[:1], from(order[:1], clients)}
-}
-func answersOfMinority(order []cluster.Node) Victims {
-	few := order[:minority(order)]
-	return Victims{few, from(few, clients)}
-}
+func answersOfFirst(order []cluster.Node) Victims    { return answersOfAll(order[:1]) }
+func answersOfMinority(order []cluster.Node) Victims { return answersOfAll(order[:minority(order)]) }
 
 // unsure is what is known of a link after SetLinks has failed on it: nothing
 // that a fault could ask for.

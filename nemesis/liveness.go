@@ -123,9 +123,7 @@ func (p *player) healQuorum(ctx context.Context, c *livenessCheck) ([]cluster.No
 	if err := p.stage.Liveness.Possible(); err != nil {
 		return nil, err
 	}
-	for len(p.busy) > 0 {
-		(<-p.results)()
-	}
+	p.awaitActions()
 	quorum, err := p.chooseQuorum(c)
 	if err != nil {
 		return nil, err
@@ -148,9 +146,7 @@ func (p *player) healQuorum(ctx context.Context, c *livenessCheck) ([]cluster.No
 		}
 		healed = append(healed, f.number)
 	}
-	for len(p.busy) > 0 {
-		(<-p.results)()
-	}
+	p.awaitActions()
 	for _, number := range healed {
 		if _, active := p.inForce[number]; active {
 			return nil, fmt.Errorf("fault %d could not be healed", number)

@@ -141,8 +141,7 @@ func (s Schedule) planWithOpening(nodes []cluster.Node, roles *roleLayout, durat
 			continue
 		}
 		f := decks[0].deal(rng)
-		f.order = slices.Clone(nodes)
-		rng.Shuffle(len(nodes), func(i, j int) { f.order[i], f.order[j] = f.order[j], f.order[i] })
+		f.order = shuffled(rng, nodes)
 		f.begin, f.end = o.begin, o.end
 		f.quick = f.family.Ends && o.end-o.begin == quickRestart
 		faults = append(faults, f)

@@ -173,8 +173,7 @@ func (p pick) planIndependent(d *rotation, nodes []cluster.Node, duration time.D
 	}
 	for begin < duration {
 		f := d.deal(rng)
-		f.order = slices.Clone(nodes)
-		rng.Shuffle(len(nodes), func(i, j int) { f.order[i], f.order[j] = f.order[j], f.order[i] })
+		f.order = shuffled(rng, nodes)
 		f.begin, f.end = begin, endAfter(begin, cmp.Or(p.length, p.every/2), duration, rng)
 		faults = append(faults, f)
 		if p.every == 0 {

@@ -199,15 +199,11 @@ func (r *rotation) deal(rng *rand.Rand) fault {
 // round returns the order of the next turns. There may be many pairs of groups, so it has only some of those.
 func (r *rotation) round(rng *rand.Rand) []turn {
 	const mostPairs = 2
-	shuffled := func(keep func(turn) bool) []turn {
-		turns := xslices.Filter(r.turns, keep)
-		rng.Shuffle(len(turns), func(i, j int) { turns[i], turns[j] = turns[j], turns[i] })
-		return turns
-	}
-	pairs := shuffled(func(t turn) bool { return t.other != everyone && t.other != t.group })
+	draw := func(keep func(turn) bool) []turn { return shuffled(rng, xslices.Filter(r.turns, keep)) }
+	pairs := draw(func(t turn) bool { return t.other != everyone && t.other != t.group })
 	return slices.Concat(
-		shuffled(func(t turn) bool { return t.other == everyone }),
-		shuffled(func(t turn) bool { return t.other == t.group }),
+		draw(func(t turn) bool { return t.other == everyone }),
+		draw(func(t turn) bool { return t.other == t.group }),
 		pairs[:min(len(pairs), mostPairs)],
 	)
 }

@@ -61,8 +61,7 @@ func (s Schedule) planSlots(nodes []cluster.Node, roles *roleLayout, duration ti
 		}
 		f := decks[i%len(decks)].deal(rng)
 		f.number = i + 1
-		f.order = slices.Clone(nodes)
-		rng.Shuffle(len(nodes), func(i, j int) { f.order[i], f.order[j] = f.order[j], f.order[i] })
+		f.order = shuffled(rng, nodes)
 		faults = append(faults, f)
 
 		shares[i] = uniform(rng, 0.4, 1.2)
@@ -110,6 +109,13 @@ func waitFromTheBeginning(faults []fault) {
 		f.begin -= ahead[f.moment]
 		f.end -= ahead[f.moment]
 	}
+}
+
+// shuffled returns a copy of the items in a random order.
+func shuffled[T any](rng *rand.Rand, items []T) []T {
+	items = slices.Clone(items)
+	rng.Shuffle(len(items), func(i, j int) { items[i], items[j] = items[j], items[i] })
+	return items
 }
 
 func uniform(rng *rand.Rand, low, high float64) float64 {
@@ -187,8 +193,7 @@ func (d *deck) deal(rng *rand.Rand) fault {
 		i = 1 - i
 	}
 	if len(d.left[i]) == 0 {
-		d.left[i] = slices.Clone(d.piles[i])
-		rng.Shuffle(len(d.left[i]), func(a, b int) { d.left[i][a], d.left[i][b] = d.left[i][b], d.left[i][a] })
+		d.left[i] = shuffled(rng, d.piles[i])
 	}
 	top := d.left[i][0]
 	d.left[i] = d.left[i][1:]

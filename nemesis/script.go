@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -65,8 +64,7 @@ func (s Script) Play(ctx context.Context, stage harness.Stage) error {
 			continue
 		}
 		f := decks[stage.Rand.IntN(len(decks))].deal(stage.Rand)
-		f.number, f.order = i+1, slices.Clone(nodes)
-		stage.Rand.Shuffle(len(nodes), func(i, j int) { f.order[i], f.order[j] = f.order[j], f.order[i] })
+		f.number, f.order = i+1, shuffled(stage.Rand, nodes)
 		f.begin, f.end = step.At, forever
 		if step.For > 0 {
 			f.end = step.At + step.For
