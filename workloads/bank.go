@@ -71,11 +71,7 @@ func (Bank) Bind(client harness.Client) (harness.Invoke, error) {
 	return bind(Bank{}.Name(), client, func(ctx context.Context, bank BankClient, operation history.Operation) (history.Value, error) {
 		switch operation.Kind {
 		case history.Transfer:
-			transferred, err := bank.Transfer(ctx, int(operation.Input.At(0)), int(operation.Input.At(1)), operation.Input.At(2))
-			if err == nil && !transferred {
-				err = harness.ErrPrecondition
-			}
-			return history.Value{}, err
+			return history.Value{}, precondition(bank.Transfer(ctx, int(operation.Input.At(0)), int(operation.Input.At(1)), operation.Input.At(2)))
 		case history.ReadAll:
 			balances, err := bank.Balances(ctx, bankAccounts)
 			return history.Ints(balances...), err

@@ -94,3 +94,11 @@ func wanted(want reflect.Type, client harness.Client) string {
 func noOperation(operation history.Operation) error {
 	return harness.Definite(fmt.Errorf("the workload has no operation %q", operation.Kind))
 }
+
+// precondition returns the error of a client's call that reports whether it has taken effect.
+func precondition(held bool, err error) error {
+	if err == nil && !held {
+		return harness.ErrPrecondition
+	}
+	return err
+}

@@ -130,11 +130,7 @@ func (AtomicCommit) Bind(client harness.Client) (harness.Invoke, error) {
 				}
 				participants = append(participants, int(participant))
 			}
-			committed, err := client.Commit(ctx, operation.Key, operation.Input.At(0), participants, refusing)
-			if err == nil && !committed {
-				err = harness.ErrPrecondition
-			}
-			return history.Value{}, err
+			return history.Value{}, precondition(client.Commit(ctx, operation.Key, operation.Input.At(0), participants, refusing))
 		case history.Decisions:
 			decisions, err := client.Decisions(ctx, operation.Key)
 			var output []int64

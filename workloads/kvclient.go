@@ -127,11 +127,7 @@ func callLease(ctx context.Context, c LeaseClient, kind history.Kind, lease kv.L
 		lease, err = c.GrantLease(ctx, lease)
 		reply.TTL, reply.Lease = lease.TTL, lease.ID
 	case kv.Renew:
-		var renewed bool
-		renewed, err = c.RenewLease(ctx, lease)
-		if err == nil && !renewed {
-			err = harness.ErrPrecondition
-		}
+		err = precondition(c.RenewLease(ctx, lease))
 	default:
 		err = errors.ErrUnsupported
 	}

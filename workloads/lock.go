@@ -150,11 +150,7 @@ func (l *Lock) Bind(client harness.Client) (harness.Invoke, error) {
 			}
 			return history.Ints(token), nil
 		case history.Release:
-			released, err := lock.Release(ctx, operation.Key)
-			if err == nil && !released {
-				err = harness.ErrPrecondition
-			}
-			return history.Value{}, err
+			return history.Value{}, precondition(lock.Release(ctx, operation.Key))
 		}
 		return history.Value{}, noOperation(operation)
 	})
