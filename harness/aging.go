@@ -60,17 +60,6 @@ func absentNodes(nodes []cluster.Node) []cluster.Node {
 	return nodes[len(nodes)-1:]
 }
 
-// presentNodes is a cluster without its absent node.
-type presentNodes struct{ cluster.Cluster }
-
-func (c presentNodes) Nodes() []cluster.Node {
-	nodes := c.Cluster.Nodes()
-	return nodes[:len(nodes)-len(absentNodes(nodes))]
-}
-
-// Unwrap lets [cluster.As] find the optional interfaces of the run's cluster.
-func (c presentNodes) Unwrap() cluster.Cluster { return c.Cluster }
-
 // resume is start for a cluster with old disks, which has been bootstrapped and prepared already. As after a kill
 // of all nodes, one that fails to start is a violation. The absent node stays down until the faults begin.
 func (s *starter) resume(ctx context.Context) error {
@@ -81,7 +70,8 @@ func (s *starter) resume(ctx context.Context) error {
 	if err := old.LoadDisks(filepath.Join(s.files, oldDisks)); err != nil {
 		return fmt.Errorf("load the aged disks: %w", err)
 	}
-	began, present := time.Now(), presentNodes{s.members}
+	began, nodes := time.Now(), s.members.Nodes()
+	present := someNodes{s.members, nodes[:len(nodes)-len(absentNodes(nodes))]}
 	if err := errors.Join(s.watch.begin(), s.startNodes(ctx, present.Nodes())); err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func (r *run) assemble() {
 		Members: r.members, Recorder: r.recorder, Guard: r.guard, Logf: r.tell, Secrets: r.secrets,
 		Dir: r.Dir, Files: r.files, Virtual: r.isVirtual(), Shared: r.isShared(), HarmsDisks: r.harmsDisks,
 		LogFiles: target.LogFiles, IgnoreLogs: target.IgnoreLogs,
-		ReplicatedFiles: target.ReplicatedLog.Files, ReadReplicated: target.ReplicatedLog.Read, Logbook: r.logbook,
+		ReplicatedFiles: target.ReplicatedLog.Files, ReadReplicated: target.ReplicatedLog.Read, Logbook: evidence.NewLogbook(),
 	}
 	if target.Elected != nil && target.Elected.SubexpIndex(shardGroup) <= 0 {
 		r.evidence.Elected = target.Elected
@@ -80,7 +80,8 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 			if err := r.unparsed.add(o); err != nil {
 				r.guard.Fail(err)
 			}
-			r.pacer.observe(o)
+			r.load.Calibration.Observe(o)
+			r.pacer.inform(o)
 		},
 	}
 	if r.focusesLoad() {

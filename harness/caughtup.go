@@ -11,10 +11,7 @@ import (
 
 // caughtUp implements [Stage.CaughtUp]. Without applied indices, a node gets as much time as one that lags at the end of the trial.
 func (r *run) caughtUp(node cluster.Node, ago, calm time.Duration) bool {
-	var samples []history.Sample
-	if r.sampler != nil {
-		samples = r.sampler.Samples()
-	}
+	samples := r.sampler.Samples()
 	if !slices.ContainsFunc(samples, func(s history.Sample) bool { return s.Node == node && s.Applied > 0 }) {
 		return calm >= r.limits().CatchUp(true) && r.load.Serves(node, ago)
 	}

@@ -56,17 +56,17 @@ func (r *run) askOneNode(ctx context.Context, node cluster.Node) ([]pacing.Leade
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return guard.Call(ctx, r.guard, "the target's Leaders", targetLeaders{&r.Target, oneNode{r.members, node}, r.guard}.listClaims)
+	return guard.Call(ctx, r.guard, "the target's Leaders", targetLeaders{&r.Target, someNodes{r.members, []cluster.Node{node}}, r.guard}.listClaims)
 }
 
-// A oneNode is a cluster that lists only one of its nodes.
-type oneNode struct {
+// A someNodes is a cluster that lists only some of its nodes.
+type someNodes struct {
 	cluster.Cluster
-	node cluster.Node
+	nodes []cluster.Node
 }
 
-func (c oneNode) Nodes() []cluster.Node   { return []cluster.Node{c.node} }
-func (c oneNode) Unwrap() cluster.Cluster { return c.Cluster }
+func (c someNodes) Nodes() []cluster.Node   { return slices.Clone(c.nodes) }
+func (c someNodes) Unwrap() cluster.Cluster { return c.Cluster }
 
 // awaitFirstLeader returns an error if leaders are watched and there is none.
 func (r *run) awaitFirstLeader(ctx context.Context) error {

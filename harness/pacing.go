@@ -70,12 +70,6 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) 
 	p.current.Store(pacer)
 }
 
-// observe passes a completed operation to the calibration and the pacer.
-func (p *faultPacer) observe(o *history.Operation) {
-	p.load.Calibration.Observe(o)
-	p.inform(o)
-}
-
 // inform passes a completed operation to the pacer.
 func (p *faultPacer) inform(o *history.Operation) {
 	if pacer := p.current.Load(); pacer != nil {

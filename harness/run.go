@@ -42,7 +42,6 @@ type run struct {
 	files    string                      // the run directory's name inside the world; see cluster.Virtual
 	aside    func(func(context.Context)) // calls a function in real time
 	guard    *guard.Guard                // its Fail ends the trial
-	logbook  *evidence.Logbook
 	redactor *evidence.Redactor
 	versions *Versions // nil if the target has no upgrade
 	progress progressClock
@@ -86,7 +85,7 @@ type run struct {
 }
 
 func newRun(trial *Trial) *run {
-	r := &run{Trial: trial, files: trial.Dir, guard: trial.newGuard(), logbook: evidence.NewLogbook()}
+	r := &run{Trial: trial, files: trial.Dir, guard: trial.newGuard()}
 	r.redactor = &evidence.Redactor{Secrets: trial.secrets, LogFiles: trial.Target.LogFiles}
 	for _, program := range trial.Target.Services.Companions {
 		r.redactor.AddProgram(program)

@@ -67,7 +67,7 @@ func (f Reads) Run(ctx context.Context, readBack ReadBack) bool {
 	}
 	if ctx.Err() == nil && readBack != nil {
 		// Under such a claim, all nodes may rightly lack some updates.
-		resolved := f.Limits.Claim.LimitsLoss() && settling.Reason == "" && f.Load.NodesAgree()
+		resolved := f.Limits.Claim.LimitsLoss() && settling.Reason == "" && f.Load.Settling.Agreed()
 		if round := readBack(ctx, (settling.Detail == "" || resolved) && !timedOut, first.Repeatable && !first.Drains); round.Amiss() != "" {
 			repeats = true
 			final.Time, settling.Detail, settling.Reason = f.repeat(ctx, f.Load.Recorder.Now(), round)
@@ -190,10 +190,7 @@ func (f Reads) cannotSettle(catchingUp, pause time.Duration) string {
 	if timeout := f.Limits.CatchUp(true); catchingUp >= limits.MaxSettleTimeouts*timeout {
 		return fmt.Sprintf("the system was still catching up after %d times %s", limits.MaxSettleTimeouts, f.Limits.Describe("Settle", timeout))
 	}
-	if f.Limits.Virtual {
-		return ""
-	}
-	if f.Limits.AtMost(pause, limits.ForCheck+time.Second) < pause {
+	if !f.Limits.Virtual && !f.Limits.Fits(pause, limits.ForCheck+time.Second) {
 		return limits.ErrOutOfTime.Error()
 	}
 	return ""

@@ -80,6 +80,7 @@ type Load struct {
 	Ledger        *service.Ledger
 	Situation     Situation
 	LatestUpdates persistence.Sample
+	Settling      *settle.Tracker
 
 	seats      []*seat
 	guests     guests
@@ -88,7 +89,6 @@ type Load struct {
 	waiting    waiters
 	keys       failingKeys
 	routes     routes
-	settling   *settle.Tracker
 	unrecorded atomic.Bool    // whether operations stay out of the history; it changes only between rounds
 	withheld   atomic.Uint64  // the bits of the share of the rate that is not offered for now
 	throttled  atomic.Int64   // since when some has been withheld, or 0
@@ -103,7 +103,7 @@ type Load struct {
 
 // New returns a load with one worker for each of the sessions, which may be nil.
 func New(c Config, sessions []*Session) *Load {
-	l := &Load{Config: c, Ledger: service.NewLedger(c.LeaderOnly), settling: settle.NewTracker(c.Kinds(), !c.LeaderOnly)}
+	l := &Load{Config: c, Ledger: service.NewLedger(c.LeaderOnly), Settling: settle.NewTracker(c.Kinds(), !c.LeaderOnly)}
 	l.keys.tracker, l.slots = service.NewKeys(c.Kinds()), len(l.Serving())
 	if c.TCPBackoff {
 		l.Situation.backoff = backoff.NewTracker(c.Members.Cluster.Nodes())
@@ -180,7 +180,7 @@ func (l *Load) Reconnect() {
 // FinalRound runs one round of final operations, which stay out of the history unless recorded is set.
 // A worker moves to another node if its own answers nothing for as long as patience.
 func (l *Load) FinalRound(ctx context.Context, generator func(worker int) Generator, recorded bool, patience time.Duration) settle.Result {
-	l.settling.Begin()
+	l.Settling.Begin()
 	l.unrecorded.Store(!recorded)
 	for _, seat := range l.seats {
 		// If only the leader serves, workers stay where they were answered, until that node lacks an update.
@@ -193,16 +193,10 @@ func (l *Load) FinalRound(ctx context.Context, generator func(worker int) Genera
 		tries = max(tries, 4*len(l.Serving()))
 	}
 	l.run(ctx, l.ownSeats(), generator, tries, patience)
-	round := l.settling.End()
+	round := l.Settling.End()
 	l.lacked = l.lacked || round.Missing
 	return round
 }
-
-// NodesAgree calls [settle.Tracker.Agreed].
-func (l *Load) NodesAgree() bool { return l.settling.Agreed() }
-
-// FreezeAnswers calls [settle.Tracker.Freeze].
-func (l *Load) FreezeAnswers() bool { return l.settling.Freeze() }
 
 // run lets the workers issue their generators' operations, and returns when all have stopped.
 func (l *Load) run(ctx context.Context, seats []*seat, generator func(worker int) Generator, tries int, patience time.Duration) {

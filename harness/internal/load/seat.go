@@ -230,7 +230,7 @@ func (s *seat) complete(operation *history.Operation) {
 		s.load.Observe(operation)
 	}
 	s.load.Completed(operation)
-	s.load.settling.Observe(s.index, operation)
+	s.load.Settling.Observe(s.index, operation)
 	switch {
 	case operation.Answered(): // also by a precondition that did not hold
 		s.load.counts.answered.Add(1)

@@ -83,10 +83,7 @@ func (p *Prober) AwaitCatchUp(ctx context.Context) *history.CatchUp {
 		MaxLag: p.MaxLag, Timeout: p.Timeout(),
 		Limit: p.AtMost(MaxTimeouts * p.Timeout()),
 	}
-	var samples []history.Sample
-	if p.Sampler != nil {
-		samples = p.Sampler.Samples()
-	}
+	samples := p.Sampler.Samples()
 	hasIndex := slices.ContainsFunc(samples, func(s history.Sample) bool { return s.Applied > 0 })
 	var outcome *history.CatchUp
 	if p.Sampler != nil {

@@ -147,8 +147,11 @@ func (s *Sampler) record(sample history.Sample) {
 	s.samples = append(s.samples, sample)
 }
 
-// Samples returns what has been recorded, in order of time.
+// Samples returns what has been recorded, in order of time. A nil Sampler has nothing.
 func (s *Sampler) Samples() []history.Sample {
+	if s == nil {
+		return nil
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.samples)

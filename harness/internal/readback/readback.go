@@ -59,7 +59,7 @@ func (c Check) Run(ctx context.Context, settled, repeatable bool) (round settle.
 	if !c.Restarts || !settled || lostOldData || !c.MayRestart(ctx) {
 		return round
 	}
-	repeatable = repeatable && c.Load.FreezeAnswers()
+	repeatable = repeatable && c.Load.Settling.Freeze()
 	// A node may erase its files when it starts, so one is examined beforehand. Copying all would take too long.
 	nodes := c.Topology.Tested(c.Load.Members.Nodes())
 	durable := kept || syncs || !counted && repeatable && c.wroteLatestUpdates(ctx, nodes[:1])
