@@ -79,7 +79,7 @@ func tables(race string) rashomontest.System {
 
 // The benchmarks page runs this test with several values of -rashomon.seed.
 func TestHuntFindsRacesOfLockHolders(t *testing.T) {
-	testtier.Full(t, "builds the test for the simulation")
+	testtier.Nightly(t, "runs three hunts")
 	for race, want := range map[string]checker.Conformance{
 		"shared-lock": checker.NotAsClaimed, "other-lock": checker.NotAsClaimed, "none": checker.AsClaimed,
 	} {

@@ -232,7 +232,7 @@ func TestHuntPassesCorrectETags(t *testing.T) {
 }
 
 func TestHuntFindsStaleETag(t *testing.T) {
-	testtier.Full(t, "builds the test for the simulation")
+	testtier.Nightly(t, "is a second hunt with a model")
 	setFlag(t, "rashomon.seed", "1")
 	setFlag(t, "rashomon.seeds", "3")
 	r, buggy := record(t), objectSystem(true)

@@ -7,6 +7,7 @@ import (
 )
 
 func TestEntryPointSuiteInDocker(t *testing.T) {
+	testtier.Nightly(t, "is a second suite in containers")
 	testtier.RealTime(t, "runs containers")
 	checkEntryPoint(t, "docker", "patient", "resends")
 }

@@ -107,7 +107,7 @@ const (
 )
 
 func TestPythonStore(t *testing.T) {
-	testtier.Full(t, "simulates a Python server and its clients")
+	testtier.Nightly(t, "simulates a Python server and its clients")
 	p := newProject(t, "/usr/bin/python3")
 	p.repeat("run store.yaml"+powerLoss, "PASS: no violations")
 	p.run("run store.yaml:sync=no --dir lost"+powerLoss, "FAIL: .*lost commit", `power loss of n1 .*"store.log"`)

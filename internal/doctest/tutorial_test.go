@@ -29,7 +29,7 @@ var (
 //   - A text block shows output of the last sh block. Numbers may differ, and "…" stands for anything.
 //   - The rashomon commands of the workflow in docs/hunting.md must then pass the fixed store.
 func TestTutorial(t *testing.T) {
-	testtier.Full(t, "builds a store for the simulation")
+	testtier.Nightly(t, "builds a store for the simulation")
 	shell := simulatingShell(t)
 	var output string
 	for _, b := range readPage(t, tutorial).blocks {

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 )
@@ -119,6 +120,7 @@ func TestCustomFaultIsHealedOnInterrupt(t *testing.T) {
 }
 
 func TestActionsRunInContainers(t *testing.T) {
+	testtier.Nightly(t, "repeats custom faults in containers")
 	t.Parallel()
 	world := dockertest.Containers(t, "redis:7")
 	trial := resolve(t, spec.Trial{Target: write(t, strings.ReplaceAll(lockedRedis, "[redis-cli,", `[sh, -c, 'test -e /.dockerenv && redis-cli "$@"', sh,`)),

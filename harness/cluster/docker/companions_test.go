@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A node begins when a job has ended, whose files it shares, and a proxy when the node is healthy.
 // They know each other by name, and a cut between nodes is none between these.
 func TestCompanions(t *testing.T) {
+	testtier.Nightly(t, "tests a further way to describe a container")
 	volume := cluster.Container{Volumes: map[string]string{"/shared": "results"}}
 	logs := t.TempDir()
 	c := built(t, cluster.Spec{
@@ -71,6 +73,7 @@ func TestCompanions(t *testing.T) {
 
 // Who fails is told once, with the reason, and nobody waits for it in vain.
 func TestLostCompanions(t *testing.T) {
+	testtier.Nightly(t, "tests a further way in which a container fails")
 	for name, test := range map[string]struct {
 		program []string
 		stage   cluster.Stage

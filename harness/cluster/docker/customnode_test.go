@@ -20,6 +20,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // asModule returns a runFunc that calls testcontainers.Run as a module does, with an option of its own after the user's.
@@ -30,6 +31,7 @@ func asModule(image string, options ...testcontainers.ContainerCustomizer) runFu
 }
 
 func TestHooksAndWaitStrategy(t *testing.T) {
+	testtier.Nightly(t, "tests a further way to describe a container")
 	image, events := serverImage(t, engineOf(t), "EXPOSE 8080"), &journal{}
 	hook := func(name string) []testcontainers.ContainerHook {
 		return []testcontainers.ContainerHook{func(context.Context, testcontainers.Container) error { events.Printf("%s", name); return nil }}
@@ -106,6 +108,7 @@ func TestHooksAndWaitStrategy(t *testing.T) {
 
 // The proxy in front of a slow node looks for its listener less often than this wait strategy reads its log.
 func TestReadyNodeAcceptsConnections(t *testing.T) {
+	testtier.Nightly(t, "tests a further way to describe a container")
 	image := serverImage(t, engineOf(t), "EXPOSE 8080\nENV LISTEN_AFTER=2s")
 	strategy := wait.ForLog("serves").WithPollInterval(5 * time.Millisecond)
 	c, err := buildCustom(t, cluster.Spec{Nodes: cluster.Names(2)}, asModule(image, testcontainers.WithWaitStrategy(strategy)))
@@ -117,6 +120,7 @@ func TestReadyNodeAcceptsConnections(t *testing.T) {
 }
 
 func TestFirstStartFails(t *testing.T) {
+	testtier.Nightly(t, "tests a further way in which a container fails")
 	image := serverImage(t, engineOf(t), "")
 	exited := make(chan string, 1)
 	var calls atomic.Int32
@@ -145,6 +149,7 @@ func TestFirstStartFails(t *testing.T) {
 }
 
 func TestFaultsOfCustomNodes(t *testing.T) {
+	testtier.Nightly(t, "is a second test of a fault in containers")
 	e := engineOf(t)
 	image, upgrade := serverImage(t, e, "EXPOSE 8080\nVOLUME /var/lib/store"), serverImage(t, e, "VOLUME /var/lib/store\nENV VERSION=2")
 	var upgraded atomic.Bool

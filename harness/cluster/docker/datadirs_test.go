@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestDataDirs(t *testing.T) {
@@ -48,6 +49,7 @@ func TestDataDirs(t *testing.T) {
 
 // A power loss reaches a volume that the image declares, which starts with the image's files.
 func TestImageVolumeIsOnTheFaultedDisk(t *testing.T) {
+	testtier.Nightly(t, "is a second test of a fault in containers")
 	needEngine(t)
 	e, err := connect(t.Context())
 	must(t, err)

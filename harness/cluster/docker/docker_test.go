@@ -92,6 +92,7 @@ func TestPause(t *testing.T) {
 }
 
 func TestNodeThatEndsByItself(t *testing.T) {
+	testtier.Nightly(t, "tests a further way in which a container fails")
 	logs := t.TempDir()
 	c := started(t, cluster.Spec{Nodes: cluster.Names(1), Program: echo, Logs: logs})
 	for range 2 { // it can be started again
@@ -132,6 +133,7 @@ func TestNodesAreApart(t *testing.T) {
 
 // A killed target takes its children along, and the holder reaps them.
 func TestKillReachesChildren(t *testing.T) {
+	testtier.Nightly(t, "is a second test of a fault in containers")
 	c := started(t, cluster.Spec{Nodes: cluster.Names(1), Program: echo})
 	for range 2 {
 		awaitProcesses(t, c, "holder echo agent")
@@ -155,6 +157,7 @@ func awaitProcesses(t *testing.T, c cluster.Cluster, want string) {
 }
 
 func TestFilesAndEnvironment(t *testing.T) {
+	testtier.Nightly(t, "tests a further way to describe a container")
 	text := "one"
 	c := started(t, cluster.Spec{Nodes: cluster.Names(1), Program: func(place cluster.Place) cluster.Program {
 		program := echo(place)
@@ -233,6 +236,7 @@ func TestEntrypoint(t *testing.T) {
 
 // A panic of Program is an error that names the node, and leaves nothing.
 func TestProgramThatPanics(t *testing.T) {
+	testtier.Nightly(t, "tests a further way in which a container fails")
 	needEngine(t)
 	e, err := connect(t.Context())
 	must(t, err)
@@ -260,6 +264,7 @@ func TestBuildRefuses(t *testing.T) {
 }
 
 func TestBuildRefusesPrograms(t *testing.T) {
+	testtier.Nightly(t, "tests a further way in which a container fails")
 	needEngine(t)
 	for name, test := range map[string]struct {
 		program cluster.Program
@@ -312,6 +317,7 @@ func refused(t *testing.T, spec cluster.Spec, want string) {
 }
 
 func TestProgramThatCannotRun(t *testing.T) {
+	testtier.Nightly(t, "tests a further way in which a container fails")
 	logs := t.TempDir()
 	c := built(t, cluster.Spec{Nodes: cluster.Names(1), Logs: logs, Program: func(cluster.Place) cluster.Program {
 		return cluster.Program{Args: []string{"no-such-role"}}
@@ -345,6 +351,7 @@ func TestEndedContextBuildsNothing(t *testing.T) {
 }
 
 func TestCloseEndsEverything(t *testing.T) {
+	testtier.Nightly(t, "is a second test of the cleanup")
 	needEngine(t)
 	e, err := connect(t.Context())
 	must(t, err)

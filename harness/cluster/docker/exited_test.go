@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // Every end is told once, at once, with all that the node has said in its log; one
@@ -71,6 +72,7 @@ func TestExitedIsTold(t *testing.T) {
 }
 
 func TestExitForWantOfMemoryIsTold(t *testing.T) {
+	testtier.Nightly(t, "tests a further way in which a container fails")
 	told := make(chan string, 1)
 	c := started(t, cluster.Spec{Nodes: cluster.Names(1), Program: echo, Exited: func(_ cluster.Node, status string) { told <- status }})
 	const limit = 64 << 20 // bytes

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestSupports(t *testing.T) {
@@ -61,6 +62,7 @@ func TestSetLinks(t *testing.T) {
 }
 
 func TestSetLinksRefuses(t *testing.T) {
+	testtier.Nightly(t, "is a second test of a fault in containers")
 	c := built(t, cluster.Spec{Nodes: cluster.Names(2), Program: echo})
 	for want, links := range map[string][]cluster.Link{
 		"n1>n9: no such link": {{From: "n1", To: "n2"}, {From: "n1", To: "n9"}},

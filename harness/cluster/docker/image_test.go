@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // engineOf returns a connection that is closed with the test.
@@ -27,6 +28,7 @@ func serverImage(t *testing.T, e *engine, more string) string {
 }
 
 func TestDefaultPort(t *testing.T) {
+	testtier.Nightly(t, "tests a further way to describe a container")
 	e := engineOf(t)
 	one, two, none := serverImage(t, e, "EXPOSE 8080 53/udp"), serverImage(t, e, "EXPOSE 9090 8080"), serverImage(t, e, "")
 	nothing := func(cluster.Place) []string { return nil }
@@ -83,6 +85,7 @@ func TestOrdinaryImage(t *testing.T) {
 
 // An image that exposes one port and serves on the usual one is reached, also in a node that starts later.
 func TestFallbackToUsualPort(t *testing.T) {
+	testtier.Nightly(t, "tests a further way to describe a container")
 	image := serverImage(t, engineOf(t), "EXPOSE 2112")
 	c := built(t, cluster.Spec{Nodes: cluster.Names(2), Program: func(cluster.Place) cluster.Program {
 		// The zero hides the number from the choice of the port.

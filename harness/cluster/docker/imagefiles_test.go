@@ -11,10 +11,12 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
 func TestImageFiles(t *testing.T) {
+	testtier.Nightly(t, "tests a further way to describe a container")
 	e := engineOf(t)
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	build := cluster.Build{Context: t.TempDir(), Inline: `FROM scratch

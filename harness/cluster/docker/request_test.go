@@ -23,6 +23,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 type tcRequest = testcontainers.GenericContainerRequest
@@ -136,6 +137,7 @@ func TestRefusedSettings(t *testing.T) {
 
 // The engine is asked for the image again, here at a port where nothing listens.
 func TestPullSettings(t *testing.T) {
+	testtier.Nightly(t, "tests a further way to describe a container")
 	e := engineOf(t)
 	name := "127.0.0.1:1/" + string(newSession()) + ":1"
 	_, err := e.api.ImageTag(t.Context(), client.ImageTagOptions{Source: serverImage(t, e, ""), Target: name})
@@ -253,6 +255,7 @@ func dockerfileRequests(dir string, sources []byte, repo string, output *journal
 }
 
 func TestFromDockerfile(t *testing.T) {
+	testtier.Nightly(t, "tests a further way to describe a container")
 	e := engineOf(t)
 	dockerfile := []byte("FROM " + serverImage(t, e, "EXPOSE 8080") + " AS first\nENV COLOR=first\nFROM first\nARG COLOR\nENV SHADE=$COLOR\n")
 	dir, repo, output := t.TempDir(), "rashomon-test-"+string(newSession()), &journal{}

@@ -136,6 +136,7 @@ func removed(t *testing.T, e *engine, its owner, token string, died time.Time) (
 
 // A test that go test ends, because its time is up, has no chance to clean up.
 func TestTimedOutTestLeavesNothing(t *testing.T) {
+	testtier.Nightly(t, "is a second test of the cleanup")
 	needEngine(t)
 	e, err := connect(t.Context())
 	must(t, err)
@@ -191,6 +192,7 @@ func processes(token string) (found []string) {
 }
 
 func TestSweep(t *testing.T) {
+	testtier.Nightly(t, "is a second test of the cleanup")
 	needEngine(t)
 	e, err := connect(t.Context())
 	must(t, err)

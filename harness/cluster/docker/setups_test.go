@@ -246,6 +246,7 @@ var _, ryukWasSet = os.LookupEnv("TESTCONTAINERS_RYUK_DISABLED")
 
 // A companion is reached only from the cluster's network, whatever ports its image exposes.
 func TestCompanionsPublishNoPorts(t *testing.T) {
+	testtier.Nightly(t, "tests a further way to describe a container")
 	needEngine(t)
 	e, err := connect(t.Context())
 	must(t, err)

@@ -25,6 +25,7 @@ func init() { downtest.Main() }
 
 // A client that dials by itself gets the same errors from a node that is down in every world.
 func TestErrorsAreTheSameInEveryWorld(t *testing.T) {
+	testtier.Nightly(t, "tests a further way in which a container fails")
 	needEngine(t)
 	want := map[string]string{
 		"never started": "refused", "killed": "refused", "crashed": "refused", "no longer listening": "refused",

@@ -128,14 +128,14 @@ type origin struct {
 }
 
 var origins = []origin{
-	{name: "command", command: "rashomon run store.yaml" + trialFlags, nightly: true},
+	{name: "command", command: "rashomon run store.yaml" + trialFlags},
 	{name: "hunt", command: "rashomon hunt store.yaml --shrink 1s" + trialFlags, shrinks: true, nightly: true},
 	{name: "campaign", command: "rashomon campaign --target store.yaml --seeds 1 --shrink 1s --dir runs" + trialFlags, shrinks: true, nightly: true},
 	{name: "compare", command: "rashomon compare store.yaml" + trialFlags, nightly: true},
 	{name: "Compare", command: "go test -run ^TestCompare$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestCompare$", shrinks: true, nightly: true},
-	{name: "Run", command: "go test -run ^TestRun$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestRun$", shrinks: true},
+	{name: "Run", command: "go test -run ^TestRun$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestRun$", shrinks: true, nightly: true},
 	{name: "Hunt", command: "go test -run ^TestHunt$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestHunt$", shrinks: true, nightly: true},
-	{name: "Play", command: "go test -run ^TestPlay$ -rashomon.seed=1 -rashomon.seeds=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestPlay$"},
+	{name: "Play", command: "go test -run ^TestPlay$ -rashomon.seed=1 -rashomon.seeds=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestPlay$", nightly: true},
 	{name: "Check", command: "rashomon test -run ^TestCheck$", replay: "RASHOMON_REPLAY=$RUN rashomon test -v -run ^TestCheck$", nightly: true},
 	{name: "old command", command: "rashomon run store.yaml" + trialFlags, old: true, nightly: true},
 	{name: "old Run", command: "go test -run ^TestRun$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestRun$", shrinks: true, old: true, nightly: true},

@@ -50,7 +50,7 @@ func main() {
 `
 
 func TestSimulatedServerKeepsItsVersions(t *testing.T) {
-	testtier.Full(t, "builds a user's module for the simulation")
+	testtier.Nightly(t, "builds a user's module for the simulation")
 	if !choice.Host.SimulatesPackages() {
 		t.Skip("this platform cannot simulate packages")
 	}
