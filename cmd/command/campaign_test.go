@@ -110,7 +110,7 @@ func TestAKilledCampaignGoesOn(t *testing.T) {
 	const trials = 16
 	dir := filepath.Join(t.TempDir(), "runs")
 	begin := func() *exec.Cmd {
-		c := exec.CommandContext(t.Context(), os.Args[0], "campaign", "--target", "raft", "--target", "lww", "--world", "sim", "--nodes", "3", "--nemesis", "partition",
+		c := exec.CommandContext(t.Context(), os.Args[0], "campaign", "--target", "paxos", "--target", "lww", "--world", "sim", "--nodes", "3", "--nemesis", "partition",
 			"--warmup", "50ms", "--duration", "200ms", "--recovery", "50ms", "--seeds", "8", "--parallel", "1", "--shrink", "0", "--dir", dir)
 		c.Env = append(os.Environ(), "RASHOMON_TEST_COMMAND=yes")
 		return c

@@ -14,12 +14,16 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/targets/paxos"
 	"github.com/rashomon-io/rashomon/targets/raft"
 )
 
 var catalog = spec.Catalog{
 	Program: "mine",
 	Target: func(name string) (harness.Target, error) {
+		if name == "paxos" { // the correct system, because hashicorp/raft has bugs
+			return paxos.Target(paxos.Options{}), nil
+		}
 		_, text, _ := strings.Cut(name, ":")
 		options, err := raft.ParseOptions(text)
 		return raft.Target(options), err
@@ -47,7 +51,7 @@ func TestRunStopsAtAPlantedBug(t *testing.T) {
 }
 
 func TestRunPassesACorrectSystem(t *testing.T) {
-	result, err := hunting.Run(t.Context(), small("raft"), hunting.Options{Catalog: catalog, Dir: t.TempDir(), Seeds: 2})
+	result, err := hunting.Run(t.Context(), small("paxos"), hunting.Options{Catalog: catalog, Dir: t.TempDir(), Seeds: 2})
 	if err != nil || result.Conformance() != checker.AsClaimed || result.Trials != 2 {
 		t.Errorf("%v\n%s", err, result.Summary())
 	}
@@ -56,7 +60,7 @@ func TestRunPassesACorrectSystem(t *testing.T) {
 func TestAnInterruptedRunIsNoPass(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	result, err := hunting.Run(ctx, small("raft"), hunting.Options{Catalog: catalog, Dir: t.TempDir()})
+	result, err := hunting.Run(ctx, small("paxos"), hunting.Options{Catalog: catalog, Dir: t.TempDir()})
 	if err == nil && result.Conformance() != checker.Undecided {
 		t.Error(result.Summary())
 	}
@@ -65,7 +69,7 @@ func TestAnInterruptedRunIsNoPass(t *testing.T) {
 func TestRunRejectsInvalidOptions(t *testing.T) {
 	for field, options := range map[string]hunting.Options{"Seeds": {Seeds: -1}, "Parallel": {Parallel: hunting.MaxParallel + 1}, "For": {For: -1}, "Explain": {Explain: -1}} {
 		options.Catalog = catalog
-		if _, err := hunting.Run(t.Context(), small("raft"), options); err == nil || !strings.Contains(err.Error(), field) {
+		if _, err := hunting.Run(t.Context(), small("paxos"), options); err == nil || !strings.Contains(err.Error(), field) {
 			t.Errorf("%s: got %v", field, err)
 		}
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/targets/async"
 	"github.com/rashomon-io/rashomon/targets/lww"
+	"github.com/rashomon-io/rashomon/targets/paxos"
 	"github.com/rashomon-io/rashomon/targets/raft"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -39,7 +40,7 @@ func (p play) want(t *testing.T, verdict checker.Conformance, pattern string) *h
 	t.Helper()
 	target := map[string]harness.Target{
 		"async": async.Target(), "lww": lww.Target(),
-		"raft": raft.Target(raft.Options{}), "raft:reads=any": raft.Target(raft.Options{Reads: raft.Any}),
+		"paxos": paxos.Target(paxos.Options{Leader: true}), "raft:reads=any": raft.Target(raft.Options{Reads: raft.Any}),
 	}[p.target]
 	trial := harness.Trial{Target: target, World: sim.World(), Workload: workloads.Register{}, Nodes: 3, Seed: 1, Dir: t.TempDir()}
 	config := scenario.Config{T: t, Steps: p.steps}
@@ -75,7 +76,7 @@ func staleFollower(s *scenario.Run) {
 }
 
 func TestHistoryOfStepsIsChecked(t *testing.T) {
-	play{target: "raft", steps: staleFollower}.want(t, checker.AsClaimed, `\d+ steps.*partition 1`)
+	play{target: "paxos", steps: staleFollower}.want(t, checker.AsClaimed, `\d+ steps.*partition 1`)
 	strict := func(trial *harness.Trial, _ *scenario.Config) { trial.Target.Claim = history.Claim{} }
 	play{"raft:reads=any", staleFollower, strict}.want(t, checker.NotAsClaimed, `stale read.*step scenario_test.go:\d+: Read\(n\d, "x"\) found nothing`)
 }
@@ -226,7 +227,7 @@ func TestLogTriggerSeesOnlyLaterLines(t *testing.T) {
 }
 
 func TestClockAndDiskFaults(t *testing.T) {
-	run := play{target: "raft", steps: func(s *scenario.Run) {
+	run := play{target: "paxos", steps: func(s *scenario.Run) {
 		write(s, s.Leader(), 1)
 		s.Inject("powerloss:all")
 		s.Heal()
