@@ -61,6 +61,7 @@ func (c Comparison) lostWrites(path string) (all []view.Proof) {
 				continue
 			}
 			entry := r.lostWrite.run
+			entry.Unclean.Result.Guarantees = nil // A broken one would be shown first, with a witness from any case.
 			entry.Unclean.Result.Violations = []anomaly.Violation{r.lostWrite.Violation}
 			all = append(all, view.Proof{
 				Anchor: r.lossAnchor(), Title: r.system + ", " + b.title(), Report: view.Link(path, entry.Unclean.Run.Dir),

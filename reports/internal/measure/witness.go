@@ -41,12 +41,15 @@ func (d *data) witnessOf(ctx context.Context, loss Loss, run history.Run, result
 	return witness
 }
 
-// proofAmong returns the shortest violation whose witness has one of the lost updates, or nil.
+// proofAmong returns the shortest violation whose last operation misses one of the lost updates, or nil. Other witnesses
+// that have a lost update may accuse one that survived, as when a deposed leader's compare-and-set misses its successor's write.
 func (l Loss) proofAmong(violations []anomaly.Violation) *anomaly.Violation {
-	isLost := func(o history.Operation) bool { return slices.Contains(l.At, o.Complete) }
+	missesLost := func(witness []history.Operation) bool {
+		return len(witness) > 1 && slices.Contains(l.At, witness[len(witness)-2].Complete)
+	}
 	for _, name := range []anomaly.Name{anomaly.LostCommit, anomaly.DoubleSwap, anomaly.LostUpdate} {
 		proofs := xslices.Filter(violations, func(v anomaly.Violation) bool {
-			return (v.Anomaly == name || slices.Contains(v.Also, name)) && slices.ContainsFunc(v.Witness, isLost)
+			return (v.Anomaly == name || slices.Contains(v.Also, name)) && missesLost(v.Witness)
 		})
 		if len(proofs) > 0 {
 			return new(slices.MinFunc(proofs, func(a, b anomaly.Violation) int { return len(a.Witness) - len(b.Witness) }))
@@ -55,7 +58,7 @@ func (l Loss) proofAmong(violations []anomaly.Violation) *anomaly.Violation {
 	return nil
 }
 
-// historyFrom returns the updates of an object from u on, its final reads, and the earlier updates that those have seen.
+// historyFrom returns u, the later updates of its object at other nodes, its final reads, and the updates that those have seen.
 func (d *data) historyFrom(u *account.Update) []history.Operation {
 	object := xslices.Find(d.objects, func(o *account.Object) bool { return slices.Contains(o.Updates, u) })
 	var kept []*history.Operation
@@ -69,7 +72,8 @@ func (d *data) historyFrom(u *account.Update) []history.Operation {
 		}
 	}
 	for _, other := range slices.Backward(object.Updates) {
-		if other.Complete >= u.Invoke || other.Removes || seen[other.Value] || object.Shape == account.Queue {
+		rival := other.Complete >= u.Invoke && other.Op.Server() != u.Op.Server()
+		if other == u || rival || other.Removes || seen[other.Value] || object.Shape == account.Queue {
 			kept = append(kept, other.Op)
 			if other.Op.Kind == history.CompareAndSet {
 				seen[other.Op.Input.At(0)] = true
