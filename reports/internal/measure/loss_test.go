@@ -126,3 +126,41 @@ func TestEveryLossHasItsOwnWitness(t *testing.T) {
 		}
 	}
 }
+
+// The deposed leader's compare-and-set misses its successor's write. That is a violation too, but the write survives.
+func TestWitnessIsOfADiscardedWrite(t *testing.T) {
+	var r splitRun
+	final := map[string]int64{"y": r.write("n1", "y")}
+	r.partition(func() {
+		own := r.write("n1", "x")
+		final["x"] = r.write("n2", "x")
+		r.swap("n1", "x", own)
+		r.write("n1", "y")
+	})
+	v := r.measure(t, final)[0].Loss.Witness
+	if v == nil || v.Witness[len(v.Witness)-2].Node != "n1" || v.Witness[len(v.Witness)-1].Node != "n2" {
+		t.Errorf("got the witness %+v, want a write of n1 that n2 misses", v)
+	}
+}
+
+func TestASingleDependencyNeedsNoFailover(t *testing.T) {
+	for _, test := range []struct {
+		roles     map[string]string
+		undecided string
+	}{
+		{map[string]string{"n1": "db", "n2": "api", "n3": "api"}, ""},
+		{map[string]string{"n1": "db", "n2": "db", "n3": "db"}, NoFailover},
+	} {
+		var r splitRun
+		r.Manifest.Roles, r.Manifest.DependencyRoles = test.roles, []string{"db"}
+		final := map[string]int64{"x": r.write("n2", "x")}
+		r.partition(func() {
+			for range 100 {
+				r.record(history.Operation{Node: "n2", Kind: history.Write, Key: "x", Input: history.Ints(0), Outcome: history.Fail, Error: "no db"})
+			}
+		})
+		if got := r.measure(t, final)[0].Undecided; got != test.undecided {
+			t.Errorf("%v: undecided because %q, want %q", test.roles, got, test.undecided)
+		}
+	}
+}

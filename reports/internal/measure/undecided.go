@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // The reasons for which a case is undecided. They have no times or nodes, so that those of several faults are equal.
@@ -23,7 +24,7 @@ const (
 // missingFailover returns a reason if the majority needed a failover and the fault ended before one was seen.
 func (f *Fault) missingFailover(run *history.Run, record *service.Record) string {
 	family, updates := f.Event.Of(), record.Requests(serving.Updates, record.Nodes(), record.Load())
-	if run.Manifest.NoFailover || !f.Quorum || !family.Cuts && !family.Away || updates.Count() == 0 {
+	if run.Manifest.NoFailover || !f.Quorum || !family.Cuts && !family.Away || updates.Count() == 0 || f.takesDependency(run) {
 		return ""
 	}
 	writes := f.Majority.During[serving.Updates]
@@ -36,6 +37,12 @@ func (f *Fault) missingFailover(run *history.Run, record *service.Record) string
 		return NoFailover
 	}
 	return ""
+}
+
+// takesDependency reports whether the fault hit all nodes of a dependency, so that none was left to take over.
+func (f *Fault) takesDependency(run *history.Run) bool {
+	t, hit := topology.Of(run.Manifest), f.Event.Nodes
+	return len(hit) > 0 && t.IsDependency(hit[0]) && len(hit) == len(t.With(t.RoleOf(hit), run.Manifest.Nodes))
 }
 
 // keptLeader reports whether the fault hit the leader, and the system named no other one until the end.
