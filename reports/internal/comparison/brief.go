@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
@@ -19,30 +20,54 @@ const (
 	witnessLines = 3
 )
 
-// briefText returns what the compare command prints by default. If that exceeds the screen, it has no empty lines.
+// briefText returns what the compare command prints by default. It leaves out the least important cases until the text
+// fits on the screen, or only one case is left.
 func (c Comparison) briefText() string {
+	var table view.Grid
+	if grids := c.grids(); len(grids) > 0 {
+		table = grids[0]
+	}
+	text := c.briefWith(table, len(table.Sections))
+	for shown := len(table.Sections) - 1; shown > 0 && strings.Count(text, "\n") > briefLines; shown-- {
+		text = c.briefWith(table, shown)
+	}
+	return text
+}
+
+// briefWith returns the text with the first cases of the table.
+func (c Comparison) briefWith(table view.Grid, shown int) string {
 	var w strings.Builder
 	c.writeSentences(&w)
-	if grids := c.grids(); len(grids) > 0 {
-		grids[0].WriteText(&w)
-		view.WriteWrapped(&w, "", 2, c.sampleNote())
+	if shown > 0 {
+		view.Grid{Columns: table.Columns, Sections: table.Sections[:shown]}.WriteText(&w)
+		note := sampleNote(c.blocks()[:shown])
+		if left := len(table.Sections) - shown; left > 0 {
+			note += " The report and -v have " + view.Counted(left, "more case") + "."
+		}
+		view.WriteWrapped(&w, "", 2, strings.TrimSpace(note))
 		fmt.Fprintln(&w)
 	}
-	if row, found := c.clearest(func(c Case) *witness { return c.staleRead }); found {
-		row.writeWitness(&w, row.staleRead, "A stale read", "the read missed an acknowledged write")
+	if row, found := c.clearest(func(c Case) *witness { return c.staleRead }); found && !c.failsWith(anomaly.StaleRead) {
+		row.writeWitness(&w, row.staleRead, "A stale read", "the last read returned an outdated value")
 	}
-	if row, found := c.clearest(func(c Case) *witness { return c.lostWrite }); found {
-		row.writeWitness(&w, row.lostWrite, "A lost write", "a later operation found the state before it")
+	if row, found := c.clearest(func(c Case) *witness { return c.lostWrite }); found && !c.failsWith(row.lostWrite.Anomaly) {
+		ignored := row.lostWrite.Witness[len(row.lostWrite.Witness)-2]
+		row.writeWitness(&w, row.lostWrite, "A lost write", view.Clean(summary.Call(ignored, nil), 60)+" was later ignored")
 	}
 	view.Fact{Label: "warning", Lines: c.warnings()}.WriteText(&w)
 	view.Fact{Label: "not tested", Lines: c.shared(func(s System) []string { return slices.Concat(s.missing, s.clientDoubt) })}.WriteText(&w)
 	c.writeUntried(&w)
-	c.writeFailures(&w)
-	text := strings.TrimRight(w.String(), "\n") + "\n"
-	if strings.Count(text, "\n") > briefLines {
-		return strings.ReplaceAll(text, "\n\n", "\n")
-	}
-	return text
+	var failures strings.Builder
+	c.writeFailures(&failures)
+	return strings.TrimRight(strings.TrimRight(w.String(), "\n")+"\n"+failures.String(), "\n") + "\n"
+}
+
+// failsWith reports whether writeFailures shows a witness of the anomaly.
+func (c Comparison) failsWith(name anomaly.Name) bool {
+	return slices.ContainsFunc(c.Systems, func(s System) bool {
+		violations := s.failures()
+		return len(violations) > 0 && violations[0].Anomaly == name
+	})
 }
 
 // writeWitness lists the operations of a short witness, and describes a longer one.
@@ -61,20 +86,20 @@ func (r blockRow) writeWitness(w io.Writer, v *witness, what, meaning string) {
 }
 
 // sampleNote says how many faults the rows of the cases rest on.
-func (c Comparison) sampleNote() string {
-	all := xslices.FlatMap(c.Systems, func(s System) []Case { return s.Cases })
-	all = xslices.Filter(all, func(one Case) bool { return one.key().single() && one.Decided > 0 })
-	once := xslices.FilterMap(all, func(one Case) (string, bool) { return one.key().title(), one.Decided == 1 })
-	counts := xslices.FilterMap(all, func(one Case) (int, bool) { return one.Decided, one.Decided > 1 })
+func sampleNote(blocks []block) string {
+	all := xslices.FlatMap(blocks, func(b block) []blockRow { return b.rows })
+	all = xslices.Filter(all, func(one blockRow) bool { return one.key().single() && one.Decided > 0 })
+	once := xslices.FilterMap(all, func(one blockRow) (string, bool) { return one.key().title(), one.Decided == 1 })
+	counts := xslices.FilterMap(all, func(one blockRow) (int, bool) { return one.Decided, one.Decided > 1 })
 	switch {
 	case len(all) == 0:
 		return ""
 	case len(counts) == 0:
 		return cases.OneSample + "; repeat with more seeds."
 	case len(once) == 0:
-		return "Each row rests on " + extent(counts, view.Count) + " faults."
+		return "Rows are means of " + extent(counts, view.Count) + " faults."
 	}
-	return "Rows rest on " + extent(counts, view.Count) + " faults, but on one sample for: " + strings.Join(xslices.Distinct(once), "; ") + "."
+	return "Rows are means of " + extent(counts, view.Count) + " faults, but one sample for: " + strings.Join(xslices.Distinct(once), "; ") + "."
 }
 
 // warnings are the reasons to doubt the table, or a pass.

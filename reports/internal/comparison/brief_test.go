@@ -1,9 +1,14 @@
 package comparison
 
 import (
+	"fmt"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/guarantees"
 )
 
 func TestBriefTextAndPageShowWitnesses(t *testing.T) {
@@ -21,7 +26,7 @@ func TestBriefTextAndPageShowWitnesses(t *testing.T) {
 			t.Errorf("no match for %s in:\n%s", want, text)
 		}
 	}
-	if twice := compare(entry, entry).briefText(); !strings.Contains(twice, "Each row rests on 2 faults.") {
+	if twice := compare(entry, entry).briefText(); !strings.Contains(twice, "Rows are means of 2 faults.") {
 		t.Errorf("two runs give:\n%s", twice)
 	}
 
@@ -45,5 +50,31 @@ func TestBriefTextOfACorrectSystem(t *testing.T) {
 	text := compare(entry).briefText()
 	if strings.Contains(text, "A stale read") || strings.Contains(text, "A lost write") || !strings.Contains(text, "warning     the leader of store is unknown") {
 		t.Errorf("want no witness, and a warning about the leader:\n%s", text)
+	}
+}
+
+func TestBriefTextLeavesOutCasesThatDoNotFit(t *testing.T) {
+	entry, _ := scripts["split brain"].try(t)
+	c := compare(entry)
+	system := &c.Systems[0]
+	for i := range 20 {
+		another := system.Cases[0]
+		another.Victims = fmt.Sprint("shard ", i)
+		system.Cases = append(system.Cases, another)
+	}
+	text := c.briefText()
+	want := regexp.MustCompile(`(?s)\nleader cut off\n.*\d+ more\s+cases\.\n\nA stale read.*A lost write`)
+	if lines := strings.Count(text, "\n"); lines > briefLines || lines < briefLines-2 || !want.MatchString(text) {
+		t.Errorf("want about %d lines that match %s, got %d:\n%s", briefLines, want, lines, text)
+	}
+}
+
+func TestABrokenGuaranteeDoesNotReplaceTheWitnessOfACase(t *testing.T) {
+	entry, _ := scripts["split brain"].try(t)
+	want := compare(entry).lostWrites("")
+	other := anomaly.Violation{Anomaly: anomaly.LostCommit, Sentence: "A write of another case vanished."}
+	entry.Result.Guarantees = []guarantees.Result{{Violation: &other}}
+	if got := compare(entry).lostWrites(""); len(want) == 0 || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -34,7 +34,7 @@ func Write(dir string, c Comparison) error {
 func NewPage(path string, c Comparison) (view.Page, error) {
 	overview := view.Comparison{
 		Banner: c.banner(), Sentences: c.sentences(), Grids: c.grids(), Facts: c.facts(), Times: c.timelines(), Stale: c.stalePlots(),
-		Warnings: c.warnings(), Samples: c.sampleNote(), Claims: c.claimsTable(), Lost: c.lostWrites(path), Lags: c.lagPlots(),
+		Warnings: c.warnings(), Samples: sampleNote(c.blocks()), Claims: c.claimsTable(), Lost: c.lostWrites(path), Lags: c.lagPlots(),
 		Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command,
 	}
 	listed := c.Schedules[:min(len(c.Schedules), maxSeeds)]

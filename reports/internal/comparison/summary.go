@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/internal/trial/summary"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
@@ -52,13 +53,20 @@ func (c Comparison) writeFailures(w io.Writer) {
 			continue
 		}
 		fmt.Fprintf(w, "\n%s, seed %d%s:\n", system.Name, system.worst.Run.Manifest.Seed, origin(system.worst))
-		worst := system.worst.Unclean
-		if violations := worst.Result.Foremost(worst.Run.Manifest.Claim); len(violations) > 0 {
+		if violations := system.failures(); len(violations) > 0 {
 			var brief summary.Summary
-			brief.Show(worst.Run, violations[0])
+			brief.Show(system.worst.Unclean.Run, violations[0])
 			fmt.Fprintln(w, brief.ForTest()) // The verdict is above the table.
 		}
 	}
+}
+
+// failures returns the violations of a system that broke its claim, the most important first.
+func (s System) failures() []anomaly.Violation {
+	if s.verdict() != checker.NotAsClaimed {
+		return nil
+	}
+	return s.worst.Unclean.Result.Foremost(s.worst.Unclean.Run.Manifest.Claim)
 }
 
 // severity ranks a system's runs, so that a summary shows the one that matters most. It is 0 for
