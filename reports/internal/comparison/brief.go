@@ -48,7 +48,7 @@ func (c Comparison) briefWith(table view.Grid, shown int) string {
 		fmt.Fprintln(&w)
 	}
 	if row, found := c.clearest(func(c Case) *witness { return c.staleRead }); found && !c.failsWith(anomaly.StaleRead) {
-		row.writeWitness(&w, row.staleRead, "A stale read", "the last read returned an outdated value")
+		row.writeWitness(&w, row.staleRead, "A stale read", "the last operation saw an outdated value")
 	}
 	if row, found := c.clearest(func(c Case) *witness { return c.lostWrite }); found && !c.failsWith(row.lostWrite.Anomaly) {
 		ignored := row.lostWrite.Witness[len(row.lostWrite.Witness)-2]
