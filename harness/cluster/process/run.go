@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
+	"github.com/rashomon-io/rashomon/internal/base/proc"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 )

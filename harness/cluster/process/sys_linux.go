@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
+	"github.com/rashomon-io/rashomon/internal/base/proc"
 )
 
 // groupLeader makes a process group, and dies with the thread that forks.

@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/internal/base/proc"
 )
 
-// stopPatience limits the wait for stopped processes to leave the queue of a lease.
+// stopPatience limits the wait for the processes in the queue of a lease to stop.
 const stopPatience = time.Second
 
 // replace moves the leased file from path to used, and leaves it to one process. The path has a leased file at all
@@ -44,10 +46,11 @@ func redirectWaiters(inode uint64) {
 			stopped = append(stopped, pid)
 		}
 	}
-	isStopped := func(pid int) bool { return slices.Contains(stopped, pid) }
-	for began := time.Now(); slices.ContainsFunc(waiting, isStopped) && time.Since(began) < stopPatience; {
+	// That a process has left the queue proves nothing: it is also woken when the one before it leaves, and then opens
+	// the old file if it is continued before it has run.
+	runs := func(pid int) bool { return strings.Trim(proc.ThreadStates(pid), "TtZX") != "" }
+	for began := time.Now(); slices.ContainsFunc(stopped, runs) && time.Since(began) < stopPatience; {
 		time.Sleep(time.Millisecond)
-		waiting = waiters(inode)
 	}
 	for _, pid := range stopped {
 		_ = unix.Kill(pid, unix.SIGCONT) // It may have been killed.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
+	"github.com/rashomon-io/rashomon/internal/base/proc"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 

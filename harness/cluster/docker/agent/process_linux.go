@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
+	"github.com/rashomon-io/rashomon/internal/base/proc"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )

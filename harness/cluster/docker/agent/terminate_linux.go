@@ -6,7 +6,7 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
+	"github.com/rashomon-io/rashomon/internal/base/proc"
 )
 
 // terminate sends a signal once to each of the processes, except to a parent that does not handle it. That is

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/proc"
+	"github.com/rashomon-io/rashomon/internal/base/proc"
 )
 
 // errForeign is wrapped by the error for a program that a patch of this kernel's vDSO may not affect.
