@@ -14,7 +14,7 @@ import (
 )
 
 // Races is the caveat of a trial in which a simulated program had threads, or processes that shared memory.
-const Races = "some races between a program's threads, which show only in real time"
+const Races = "some races between a program's threads show only in real time"
 
 const (
 	file    = "deviations.json"

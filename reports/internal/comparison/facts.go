@@ -92,7 +92,7 @@ func (c Comparison) notes() []string {
 	notes = append(notes, c.workloadNote()...)
 	all := xslices.FlatMap(c.Systems, func(s System) []Case { return s.Cases })
 	if slices.ContainsFunc(all, func(one Case) bool { return one.Lost.Possible > one.Lost.Certain }) {
-		notes = append(notes, "lost writes range from those proven lost to all that were discarded with them")
+		notes = append(notes, "lost writes range from those proven lost to the series around them; a register may have lost more")
 	}
 	if slices.ContainsFunc(all, func(one Case) bool { return one.Decided > 1 }) {
 		notes = append(notes, "figures are means per fault or run, except for the longest outage and recovery")
