@@ -11,7 +11,8 @@ import (
 const ComparisonFile = comparison.File
 
 // A Comparison is several systems under the same schedules of faults: plain
-// data, and the whole of comparison.json.
+// data, and the whole of comparison.json. Writing it needs the runs, which JSON
+// omits, so a Comparison that was decoded gets an error or a message instead.
 type Comparison struct {
 	// Version is of this form.
 	Version int    `json:"version"`

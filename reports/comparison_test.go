@@ -368,6 +368,33 @@ func TestWriteComparison(t *testing.T) {
 	}
 }
 
+func TestDecodedComparisonIsRefused(t *testing.T) {
+	text, err := json.Marshal(NewComparison("", fourSystems(7)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var decoded Comparison
+	if err := json.Unmarshal(text, &decoded); err != nil {
+		t.Fatal(err)
+	}
+	const advice = "pass them to NewComparison"
+	dir := t.TempDir()
+	var long, short, page bytes.Buffer
+	decoded.Text(&long)
+	ComparisonSummary(&short, decoded)
+	if !strings.Contains(long.String(), advice) || !strings.Contains(short.String(), advice) {
+		t.Errorf("Text wrote %q and ComparisonSummary %q, want %q", &long, &short, advice)
+	}
+	for name, err := range map[string]error{"Page": decoded.Page(&page), "WriteComparison": WriteComparison(dir, decoded)} {
+		if err == nil || !strings.Contains(err.Error(), advice) {
+			t.Errorf("%s returned %v, want %q", name, err, advice)
+		}
+	}
+	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 || page.Len() > 0 {
+		t.Errorf("wrote the files %v (%v) and a page of %d bytes, want nothing", files, err, page.Len())
+	}
+}
+
 // However many systems there are, each is a row, and the page stays bounded.
 func TestManySystems(t *testing.T) {
 	e := staleRaft()

@@ -4,6 +4,7 @@ package comparison
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -200,6 +201,14 @@ func New(command string, all []Tried) Comparison {
 // ran returns the systems that have a run.
 func (c Comparison) ran() []System {
 	return xslices.Filter(c.Systems, func(s System) bool { return len(s.Runs) > 0 })
+}
+
+// requireRuns returns an error if c lacks the runs that New records, as it does after decoding.
+func (c Comparison) requireRuns() error {
+	if slices.ContainsFunc(c.ran(), func(s System) bool { return s.shown.Run == nil }) {
+		return errors.New("cannot write a comparison without its runs, which " + File + " omits; pass them to NewComparison")
+	}
+	return nil
 }
 
 // served is what Systems are ordered by.

@@ -16,6 +16,9 @@ import (
 // The page shows one run of each system, which it reads from the run's
 // directory, and links to the reports of all.
 func Write(dir string, c Comparison) error {
+	if err := c.requireRuns(); err != nil {
+		return err
+	}
 	if err := history.WriteJSON(filepath.Join(dir, File), c); err != nil {
 		return err
 	}
@@ -32,6 +35,9 @@ func Write(dir string, c Comparison) error {
 
 // NewPage returns the page of a comparison, with links that are relative to path.
 func NewPage(path string, c Comparison) (view.Page, error) {
+	if err := c.requireRuns(); err != nil {
+		return view.Page{}, err
+	}
 	overview := view.Comparison{
 		Banner: c.banner(), Sentences: c.sentences(), Grids: c.grids(), Facts: c.facts(), Times: c.timelines(), Stale: c.stalePlots(),
 		Warnings: c.warnings(), Samples: sampleNote(c.blocks()), Claims: c.claimsTable(), Lost: c.lostWrites(path), Lags: c.lagPlots(),

@@ -42,6 +42,10 @@ func (c Comparison) writeUntried(w io.Writer) {
 
 // Summary writes the short form of the comparison.
 func (c Comparison) Summary(w io.Writer) {
+	if err := c.requireRuns(); err != nil {
+		fmt.Fprintln(w, err)
+		return
+	}
 	c.writeScreen(w)
 	c.writeFailures(w)
 }

@@ -190,6 +190,10 @@ func (j Judged) guarantees() (all [][2]string) {
 // system's verdicts with the first violations of one run. An error of w is not
 // reported.
 func (c Comparison) Text(w io.Writer, writeTable TableWriter) {
+	if err := c.requireRuns(); err != nil {
+		fmt.Fprintln(w, err)
+		return
+	}
 	c.writeScreen(w)
 	fmt.Fprintln(w)
 	for _, t := range tables(c) {
