@@ -76,10 +76,14 @@ func TestFaultOnOnePort(t *testing.T) {
 		if len(took) != 3 {
 			t.Fatalf("%d servers answered during the faults, want all", len(took))
 		}
-		for node, times := range took {
-			slices.Sort(times)
-			if median := times[len(times)/2]; (median > delay) != (node == "n2") {
-				t.Errorf("operations via %s took %v", node, median)
+		median := func(node cluster.Node) time.Duration {
+			return slices.Sorted(slices.Values(took[node]))[len(took[node])/2]
+		}
+		_, virtual := world.(cluster.Virtual)
+		for _, other := range []cluster.Node{"n3", "n4"} {
+			// A busy machine delays all servers, so only the difference is known in real time.
+			if median("n2") < median(other)+delay || virtual && slices.Max(took[other]) > delay/10 {
+				t.Errorf("operations took %v via n2, and %v via %s", took["n2"], took[other], other)
 			}
 		}
 	})
