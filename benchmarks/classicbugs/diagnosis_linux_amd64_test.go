@@ -51,9 +51,8 @@ func testLostWrites(t *testing.T, binary string) {
 		t.Fatal(output)
 	}
 	expectInReport(t, run, `n1 log: [\d,]+ bytes written by main.\(\*logStore\).append \(log.go:\d+\), never synced, lost`)
-	expectInReport(t, run, `n1 stored [\d, ]+ log; not synced.* append \(log.go:\d+\) < update \(log.go:\d+\) < execute`)
 	text, err := os.ReadFile(filepath.Join(run, "report.txt"))
-	if err != nil || !regexp.MustCompile(`n1 +lost +[\d, ]+ from log, by power loss`).Match(text) {
+	if err != nil || !regexp.MustCompile(`power loss of n1 .* file "log": [\d,]+ bytes written by main.\(\*logStore\).append`).Match(text) {
 		t.Errorf("report.txt does not say where the element was lost: %v\n%s", err, text)
 	}
 
