@@ -50,7 +50,9 @@ type script struct {
 	// wipes adds a mixed fault that destroys all data.
 	wipes bool
 	// leaks lets data cross the partition.
-	leaks                  bool
+	leaks bool
+	// swaps gives the clients a compare-and-set. It needs a store without lag.
+	swaps                  bool
 	leaderOnly, noFailover bool
 	anonymous              bool // the events name no leader
 }
@@ -167,9 +169,15 @@ func (c client) Read(ctx context.Context, key string) (int64, bool, error) {
 	if err := c.await(ctx, false); err != nil {
 		return 0, false, err
 	}
+	c.store.mu.Lock()
+	defer c.store.mu.Unlock()
+	value, found := c.get(key)
+	return value, found, nil
+}
+
+// get returns the value that the client's node has. The caller holds the store's lock.
+func (c client) get(key string) (value int64, found bool) {
 	s := c.store
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	for _, w := range slices.Backward(s.writes[key]) {
 		visible := !s.discarded(w)
 		switch {
@@ -179,13 +187,28 @@ func (c client) Read(ctx context.Context, key string) (int64, bool, error) {
 			visible = w.at.Before(s.cut) || w.node == "n1"
 		}
 		if visible {
-			return w.value, true, nil
+			return w.value, true
 		}
 	}
-	return 0, false, nil
+	return 0, false
 }
 
 func (client) Close() error { return nil }
+
+type swapper struct{ client }
+
+func (c swapper) CompareAndSet(ctx context.Context, key string, old, value int64) (bool, error) {
+	if err := c.await(ctx, true); err != nil {
+		return false, err
+	}
+	c.store.mu.Lock()
+	defer c.store.mu.Unlock()
+	if had, found := c.get(key); !found || had != old {
+		return false, nil
+	}
+	c.store.writes[key] = append(c.store.writes[key], write{value, time.Now(), c.node})
+	return true, nil
+}
 
 const (
 	clients = 12
@@ -207,6 +230,9 @@ func (s script) try(t *testing.T) (entry view.Entry, discarded int) {
 			Claim:   history.Claim{CAP: "AP", Expect: []string{"stale read", "lost commit"}},
 			Program: func(cluster.Place) cluster.Program { return cluster.Program{Run: idle} },
 			Open: func(_ context.Context, _ cluster.Cluster, node cluster.Node) (harness.Client, error) {
+				if s.swaps {
+					return swapper{client{system, node}}, nil
+				}
 				return client{system, node}, nil
 			},
 		},

@@ -116,6 +116,17 @@ func (s script) checkFigures(t *testing.T) {
 	}
 }
 
+// The deposed leader's compare-and-sets miss its successor's writes, which the store keeps.
+func TestWritesThatOnlyTheLosingSideMissedAreNotLost(t *testing.T) {
+	s := scripts["split brain"]
+	s.failure, s.swaps = refuses, true
+	entry, discarded := s.try(t)
+	got := compare(entry).Systems[0].Cases[0].Lost
+	if got.Certain == 0 || got.Certain > discarded || got.Possible != discarded {
+		t.Errorf("lost %v writes, want %d", got, discarded)
+	}
+}
+
 func TestAnUnidentifiedLossOnlyWidensTheBounds(t *testing.T) {
 	s := scripts["split brain"]
 	s.failure = refuses

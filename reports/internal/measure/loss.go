@@ -48,6 +48,7 @@ type updateSet = map[*account.Update]bool
 type ledger struct {
 	*data
 	lost     updateSet // certainly
+	missing  updateSet // from every final read
 	kept     updateSet // seen by a final read, or dequeued
 	wiped    updateSet // certainly lost too, but a later fault would have destroyed them anyway
 	assigned updateSet
@@ -55,7 +56,7 @@ type ledger struct {
 
 // attributeLosses sets the loss of each fault, and returns that of the run.
 func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
-	l := ledger{data: d, lost: updateSet{}, kept: updateSet{}, wiped: updateSet{}, assigned: updateSet{}}
+	l := ledger{data: d, lost: updateSet{}, missing: d.missingAtEnd(), kept: updateSet{}, wiped: updateSet{}, assigned: updateSet{}}
 	unidentified := l.findLost(result)
 	readBack := l.findKept()
 	if !readBack || len(l.lost) == 0 && result.KeysUnknown+result.LostCommits.Certain > 0 {
@@ -132,23 +133,22 @@ func (l *ledger) findLost(result checker.Result) (unidentified int) {
 			l.lost[u] = true
 		}
 	}
-	if result.LostAt == nil && len(times) < result.LostCommits.Certain {
-		l.compareFinalReads()
+	if result.LostAt == nil && len(times) < result.LostCommits.Certain { // an earlier release capped the list
+		maps.Copy(l.lost, l.missing)
 	}
 	return max(0, result.LostCommits.Certain-max(len(times), len(l.lost)))
 }
 
-// compareFinalReads adds losses that the capped list of an earlier release left out.
-func (l *ledger) compareFinalReads() {
-	for _, object := range l.objects {
-		final := xslices.Filter(object.Reads, func(read *account.Read) bool { return read.Op.Invoke >= l.final && showsGaps(read) })
-		if len(final) == 0 {
-			continue
-		}
-		for _, u := range account.Compare(final, l.final).Lost.Updates {
-			l.lost[u] = true
+// missingAtEnd returns the updates that every final read lacks.
+func (d *data) missingAtEnd() updateSet {
+	var missing []*account.Update
+	for _, object := range d.objects {
+		final := xslices.Filter(object.Reads, func(read *account.Read) bool { return read.Op.Invoke >= d.final && showsGaps(read) })
+		if len(final) > 0 {
+			missing = append(missing, account.Compare(final, d.final).Lost.Updates...)
 		}
 	}
+	return xslices.Set(missing, func(u *account.Update) *account.Update { return u })
 }
 
 func (l *ledger) assign(to *Loss, u *account.Update) {
@@ -270,10 +270,26 @@ func (l *ledger) assignFailover(f *Fault, room Span) {
 	})
 	switch {
 	case slices.ContainsFunc(own, l.isLost), unseen && failedOver:
-		l.assignSpan(&f.Loss, l.untilRejoined(own, f.To))
+		own = l.untilRejoined(own, f.To)
+		l.assignSpan(&f.Loss, own)
+		l.spareMissed(f.From, own)
 	case unseen: // the sides may have been merged before the wipe
 		f.Loss.Known = false
 	}
+}
+
+// spareMissed takes back the losses since a time that rest on a discarded compare-and-set. The checker counts the
+// updates that such an operation missed, but the side that won has kept them.
+func (l *ledger) spareMissed(since time.Duration, discarded []*account.Update) {
+	lastSwap := map[string]time.Duration{}
+	for _, u := range discarded {
+		if u.Op.Kind == history.CompareAndSet {
+			lastSwap[u.Op.Key] = u.Complete
+		}
+	}
+	maps.DeleteFunc(l.lost, func(u *account.Update, _ bool) bool {
+		return since <= u.Complete && u.Invoke < lastSwap[u.Op.Key] && !l.assigned[u] && !l.missing[u]
+	})
 }
 
 // rolledBack reports whether one of the updates gave way to an older state after a fault was healed, on its own

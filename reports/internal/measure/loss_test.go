@@ -100,7 +100,7 @@ func TestDeposedLeaderLosesAlthoughItMissedMoreWrites(t *testing.T) {
 		}
 		final["y"] = r.write("n2", "y")
 	})
-	if loss := r.measure(t, final)[0].Loss; len(loss.Spans) != 1 || loss.Discarded < 21 {
+	if loss := r.measure(t, final)[0].Loss; len(loss.Spans) != 1 || loss.Discarded != 21 {
 		t.Errorf("%d writes were discarded in %v, want the 21 of n1 in one span", loss.Discarded, loss.Spans)
 	}
 }
