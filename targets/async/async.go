@@ -46,6 +46,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
@@ -126,7 +127,7 @@ func ask(ctx context.Context, c cluster.Cluster) (map[cluster.Node]status, error
 		err error
 	}
 	nodes, statuses, failures := c.Nodes(), map[cluster.Node]status{}, []string(nil)
-	for i, said := range node.AskAll(nodes, func(node cluster.Node) (a answer) {
+	for i, said := range concurrently.Map(nodes, func(node cluster.Node) (a answer) {
 		a.status, a.err = askOne(ctx, c, node)
 		return a
 	}) {

@@ -44,8 +44,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/targets/images"
-	"github.com/rashomon-io/rashomon/targets/internal/node"
 	"github.com/rashomon-io/rashomon/targets/internal/published"
 	"github.com/rashomon-io/rashomon/targets/options"
 )
@@ -292,7 +292,7 @@ func ask(ctx context.Context, c cluster.Cluster, limit time.Duration) []status {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	due := time.Now().Add(statusBudget)
-	return node.AskAll(c.Nodes(), func(node cluster.Node) status {
+	return concurrently.Map(c.Nodes(), func(node cluster.Node) status {
 		s := statusOf(ctx, c.Address(node))
 		if s.err == nil && s.leader == s.member {
 			time.AfterFunc(time.Until(due), cancel)

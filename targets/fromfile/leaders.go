@@ -11,9 +11,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
-	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
 
 // leader is harness.Target.Leader. It chooses a shard at random, so that faults reach all of them,
@@ -57,7 +57,7 @@ func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.
 	var claims []harness.Leadership
 	var last error
 	asked := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return s.asksLeadership(s.roleOf(c, node)) })
-	for _, r := range node.AskAll(asked, func(node cluster.Node) response {
+	for _, r := range concurrently.Map(asked, func(node cluster.Node) response {
 		own := s.roleOf(c, node)
 		claims, err := s.askLeadership(ctx, a, node, own.Leader)
 		for i := 0; i < len(claims) && own.Leader != nil; i++ {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/targets/internal/node"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // A streamCopy is what one server has of a stream.
@@ -56,7 +56,7 @@ func copiesOn(ctx context.Context, c cluster.Cluster, server cluster.Node) (copi
 func leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
 	ctx, cancel := context.WithTimeout(ctx, askBudget)
 	defer cancel()
-	return leaderOfLongest(slices.Concat(node.AskAll(c.Nodes(), func(server cluster.Node) []streamCopy {
+	return leaderOfLongest(slices.Concat(concurrently.Map(c.Nodes(), func(server cluster.Node) []streamCopy {
 		copies, _ := copiesOn(ctx, c, server) // a server that is down has no vote
 		return copies
 	})...))

@@ -50,8 +50,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/targets/internal/node"
 	"github.com/rashomon-io/rashomon/targets/internal/sqlclient"
 	"github.com/rashomon-io/rashomon/targets/options"
 	"github.com/rashomon-io/rashomon/workloads/sqltxn"
@@ -218,7 +218,7 @@ func (o Options) leader(ctx context.Context, c cluster.Cluster) (cluster.Node, e
 	if !o.Patroni {
 		return first, nil
 	}
-	logs := node.AskAll(c.Nodes(), func(node cluster.Node) (log string) {
+	logs := concurrently.Map(c.Nodes(), func(node cluster.Node) (log string) {
 		db := connect(c, c.Address(node))
 		defer db.Close()
 		_ = db.QueryRowContext(ctx, `SELECT pg_walfile_name(pg_current_wal_lsn())`).Scan(&log) // which a standby refuses

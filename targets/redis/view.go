@@ -12,7 +12,7 @@ import (
 	goredis "github.com/redis/go-redis/v9"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/targets/internal/node"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // A view is what a node's server or sentinel says of the cluster.
@@ -106,7 +106,7 @@ func (s *system) newest(ctx context.Context, c cluster.Cluster) (view, error) {
 func (s *system) views(ctx context.Context, c cluster.Cluster, servers bool) ([]view, error) {
 	var views []view
 	var silent []string
-	for _, v := range node.AskAll(c.Nodes(), func(node cluster.Node) view {
+	for _, v := range concurrently.Map(c.Nodes(), func(node cluster.Node) view {
 		v := view{node: node}
 		v.err = s.look(ctx, c, &v, servers)
 		return v

@@ -55,6 +55,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/targets/images"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
@@ -357,7 +358,7 @@ type status struct {
 func ask(ctx context.Context, c cluster.Cluster) []status {
 	ctx, cancel := context.WithTimeout(ctx, statusBudget)
 	defer cancel()
-	return node.AskAll(c.Nodes(), func(node cluster.Node) status {
+	return concurrently.Map(c.Nodes(), func(node cluster.Node) status {
 		s, err := statusOf(ctx, c.Address(node))
 		s.node, s.err = node, err
 		return s

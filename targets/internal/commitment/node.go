@@ -211,7 +211,7 @@ func (n *Node) Transact(ctx context.Context, name string, steps []Step) (State, 
 // reply: Unknown if there is none.
 func (n *Node) AskAll(ctx context.Context, nodes []cluster.Node, request ...string) map[cluster.Node]State {
 	all := map[cluster.Node]State{}
-	for i, state := range node.AskAll(nodes, func(node cluster.Node) State {
+	for i, state := range concurrently.Map(nodes, func(node cluster.Node) State {
 		if reply := n.ask(ctx, node, request); len(reply) == 2 && reply[0] == "state" {
 			return State(reply[1])
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/targets/internal/node"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // Ask returns whom a node believes to be the leader, and in which term.
@@ -40,7 +40,7 @@ func Leader(ctx context.Context, c cluster.Cluster, ask Ask) (cluster.Node, erro
 		term int64
 	}
 	var best claim
-	for _, claim := range node.AskAll(c.Nodes(), func(node cluster.Node) claim {
+	for _, claim := range concurrently.Map(c.Nodes(), func(node cluster.Node) claim {
 		named, term, err := ask(ctx, c, node)
 		if err != nil || named != node {
 			term = 0

@@ -23,7 +23,7 @@ type Swapper interface {
 	CompareAndSet(key string, old, new int64) (*workloads.Mismatch, error)
 }
 
-// compareAndSet returns nil, or what was there instead of old, or why nobody knows.
+// compareAndSet returns a mismatch if the key did not have the value old, and an error if the outcome is unknown.
 func compareAndSet(store Store, key string, old, new int64) (*workloads.Mismatch, error) {
 	if swapper, ok := store.(Swapper); ok {
 		return swapper.CompareAndSet(key, old, new)
