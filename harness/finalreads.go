@@ -3,12 +3,16 @@ package harness
 import (
 	"context"
 	"path/filepath"
+	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/final"
 	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/readback"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
@@ -35,11 +39,35 @@ func (t *Trial) finalReads(l *load.Load, w *workers) final.Reads {
 	return reads
 }
 
+// decidedByFinalReads is the Decides of a final.Reads.
+func (r *run) decidedByFinalReads(ctx context.Context, settling, final history.Event) (decided bool) {
+	const untilWritten = 300 * time.Millisecond // The recorder writes the history every 100 ms.
+	concurrently.Sleep(ctx, untilWritten)
+	done := history.Event{Type: history.PhaseBegins, Phase: history.Done, Time: r.recorder.Now()}
+	r.aside(func(ctx context.Context) {
+		check := r.partialCheck()
+		_, ended := check.endingWith(ctx, settling, final, done)
+		if ended.AsClaimed != checker.NotAsClaimed {
+			decided = settling.Detail != "" && slices.ContainsFunc(ended.Promises, isInDoubt)
+			return
+		}
+		_, unended := check.endingWith(ctx)
+		decided = unended.AsClaimed != checker.NotAsClaimed // Otherwise the trial fails whatever is read later.
+	})
+	return decided
+}
+
+// isInDoubt reports whether a run may have broken a guarantee of its claim.
+func isInDoubt(p checker.Promise) bool {
+	return p.Named && p.Required && p.Status == checker.NotChecked && !p.Unexercised
+}
+
 // readBack returns the check that follows the final reads.
 func (r *run) readBack(reads final.Reads) final.ReadBack {
 	check := readback.Check{
 		Reads: reads, Recovery: r.recovery, Cluster: r.gated, Topology: r.layout.Topology, Meter: r.meter,
 		Dir: r.files, LogFiles: r.Target.LogFiles, Attached: r.isShared(), Restarts: r.restartsAtEnd(),
+		Supervisor: r.watch.supervisor,
 		MayRestart: func(ctx context.Context) bool {
 			return !r.watch.sawCrash() && r.World.Supports(ctx, cluster.KillFault) == nil && !r.seemsToHang(r.catchUp())
 		},

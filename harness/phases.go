@@ -163,6 +163,7 @@ func (r *run) finishClients(ctx, clean context.Context, healed time.Duration, wo
 		}
 		reads.AwaitRepeats(ctx)
 		reads.DetectReadRepair(ctx, workers.unread.Keys())
+		reads.Decides = r.decidedByFinalReads
 		readBack = r.readBack(reads)
 	}
 	if reads.Run(ctx, readBack) {

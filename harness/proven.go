@@ -1,9 +1,11 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -30,15 +32,22 @@ func (t *Trial) partialCheck() partialCheck {
 
 // violation returns the run and its result if that breaks the claim. It also works after ctx has ended.
 func (c partialCheck) violation(ctx context.Context) (recorded *history.Run, result checker.Result, proven bool) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), partialCheckTimeout)
+	defer cancel()
+	recorded, result = c.endingWith(ctx)
+	return recorded, result, result.AsClaimed == checker.NotAsClaimed
+}
+
+// endingWith checks the run as if it also had these events. The result is zero if that is not possible.
+func (c partialCheck) endingWith(ctx context.Context, events ...history.Event) (recorded *history.Run, result checker.Result) {
 	defer func() { _ = recover() }() // A workload's Check that panics proves nothing, and the full check reports it.
 	recorded, err := history.ReadOptions{Pack: c.pack, LeaveSteps: true}.ReadRun(c.dir)
 	if err != nil { // The trial had not begun.
-		return nil, result, false
+		return nil, result
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), partialCheckTimeout)
-	defer cancel()
-	result = c.workload.Check(ctx, recorded, c.options)
-	return recorded, result, result.AsClaimed == checker.NotAsClaimed
+	recorded.Events = append(recorded.Events, events...)
+	slices.SortStableFunc(recorded.Events, func(a, b history.Event) int { return cmp.Compare(a.Time, b.Time) })
+	return recorded, c.workload.Check(ctx, recorded, c.options)
 }
 
 // conclude is like violation, and also writes the result to the run directory.

@@ -35,7 +35,7 @@ func (t *Trial) needsOf(node cluster.Node) []cluster.Node {
 // whatever else has happened, so the node stays down.
 func (w *watch) supervise(crash *history.Event) {
 	node := crash.Nodes[0]
-	needs := w.trial.needsOf(node)
+	needs := xslices.Distinct(slices.Concat(w.trial.needsOf(node), w.supervisor.BootsWith(node)))
 	switch {
 	case identity.IsAbnormal(crash.Detail, crash.Reason), len(needs) == 0 && w.trial.layout.IsDependency(node):
 	case w.supervisor.Restart(node, crash.Detail):

@@ -45,10 +45,11 @@ func exitsOf(run *history.Run) (all exits) {
 			continue
 		}
 		node := e.Nodes[0]
-		if _, known := disturbances[node]; !known && len(e.Needs) > 0 {
-			disturbances[node] = calm.Disturbances(run, node, e.Needs)
+		dependency := fmt.Sprint(node, e.Needs) // In the final restart, a node needs more.
+		if _, known := disturbances[dependency]; !known && len(e.Needs) > 0 {
+			disturbances[dependency] = calm.Disturbances(run, node, e.Needs)
 		}
-		began := xslices.Filter(disturbances[node], func(s service.Span) bool { return s.From <= e.Time && len(e.Needs) > 0 })
+		began := xslices.Filter(disturbances[dependency], func(s service.Span) bool { return s.From <= e.Time && len(e.Needs) > 0 })
 		var undisturbed time.Duration // by the time of the exit
 		explained := len(began) > 0
 		if explained {

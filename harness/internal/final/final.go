@@ -40,7 +40,9 @@ type Reads struct {
 	HasFailed func(context.Context) bool
 	// AfterFailure then limits the default wait in real time, which can only add lost updates to the result.
 	AfterFailure time.Duration
-	Logf         func(format string, args ...any)
+	// Decides reports whether the trial would not pass because of the reads so far, if those phases made them the final ones.
+	Decides func(ctx context.Context, settling, final history.Event) bool
+	Logf    func(format string, args ...any)
 }
 
 // A ReadBack is called when the wait is over, with whether the system has settled and whether the final operations
@@ -66,9 +68,7 @@ func (f Reads) Run(ctx context.Context, readBack ReadBack) bool {
 		final.Time, settling.Detail, settling.Reason = f.repeat(ctx, stopped, first)
 	}
 	if ctx.Err() == nil && readBack != nil {
-		// Under such a claim, all nodes may rightly lack some updates.
-		resolved := f.Limits.Claim.LimitsLoss() && settling.Reason == "" && f.Load.Settling.Agreed()
-		if round := readBack(ctx, (settling.Detail == "" || resolved) && !timedOut, first.Repeatable && !first.Drains); round.Amiss() != "" {
+		if round := f.readBackAfter(ctx, readBack, first, timedOut, settling, final); round.Amiss() != "" {
 			repeats = true
 			final.Time, settling.Detail, settling.Reason = f.repeat(ctx, f.Load.Recorder.Now(), round)
 		}

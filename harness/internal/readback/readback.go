@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/harness/internal/supervise"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
@@ -27,14 +28,15 @@ const inMemory = "the system seems to keep its data only in memory"
 // A Check reads back the data of one trial.
 type Check struct {
 	final.Reads
-	Recovery *recovery.Waiter
-	Cluster  cluster.Cluster // for killing and starting nodes
-	Topology topology.Topology
-	Meter    *coverage.Meter
-	Dir      string   // the run directory
-	LogFiles []string // the patterns of the nodes' files that are not data
-	Attached bool     // whether the cluster is not the trial's own
-	Aged     *Aged    // nil unless the cluster has started from old disks
+	Recovery   *recovery.Waiter
+	Cluster    cluster.Cluster // for killing and starting nodes
+	Supervisor *supervise.Cluster
+	Topology   topology.Topology
+	Meter      *coverage.Meter
+	Dir        string   // the run directory
+	LogFiles   []string // the patterns of the nodes' files that are not data
+	Attached   bool     // whether the cluster is not the trial's own
+	Aged       *Aged    // nil unless the cluster has started from old disks
 
 	// Restarts says whether the system must keep its data when all nodes are killed.
 	Restarts bool
@@ -137,6 +139,7 @@ func (c Check) restart(ctx context.Context, repeatable bool) history.Event {
 	acting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	began := c.Load.Recorder.Now()
+	defer c.Supervisor.Boot(nodes)()
 	killed := concurrently.Each(nodes, func(node cluster.Node) error { return c.Cluster.Kill(acting, node) })
 	if err := cmp.Or(killed, concurrently.Each(nodes, func(node cluster.Node) error { return c.Cluster.Start(acting, node) })); err != nil {
 		c.Logf("%v", err)

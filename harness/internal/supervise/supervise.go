@@ -6,6 +6,7 @@ package supervise
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -26,8 +27,9 @@ type Cluster struct {
 	end     context.CancelFunc
 	pending sync.WaitGroup
 
-	mu    sync.Mutex
-	units map[cluster.Node]*unit
+	mu      sync.Mutex
+	units   map[cluster.Node]*unit
+	booting []cluster.Node // that the harness is starting together
 }
 
 // A unit is one node.
@@ -100,6 +102,30 @@ func (s *Cluster) HasPolicy(node cluster.Node) bool { return s.unit(node).policy
 func (s *Cluster) Exhausted(node cluster.Node) bool {
 	u := s.unit(node)
 	return u.policy.Limit > 0 && u.restarts >= u.policy.Limit
+}
+
+// Boot notes that the harness starts the nodes together, until done is called. Each may have to wait for the others.
+func (s *Cluster) Boot(nodes []cluster.Node) (done func()) {
+	set := func(nodes []cluster.Node) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.booting = nodes
+	}
+	set(nodes)
+	return func() { set(nil) }
+}
+
+// BootsWith returns the other nodes that are being started together with a node that has a restart policy.
+func (s *Cluster) BootsWith(node cluster.Node) []cluster.Node {
+	if !s.HasPolicy(node) {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.Contains(s.booting, node) {
+		return nil
+	}
+	return xslices.Filter(s.booting, func(other cluster.Node) bool { return other != node })
 }
 
 // Abandon leaves a node down after an exit, until the trial starts it.
