@@ -27,14 +27,14 @@ var ofDrivers = Model{
 // checkDrivers adds the violations that the runs of drivers show, and returns the promise as it stands without those.
 func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driverrun.Run, options Options) Promise {
 	promise, checks := pending(claims.Driven), 0
-	// The harness repeats a failed check once if it has moved the load to other nodes, whose updates may be late.
+	// Release 0.7.0 repeated a failed check. The first may have come too early, or may have consumed what it found.
 	if n := len(runs); n > 1 && runs[n-2].Purpose == driverrun.Check && runs[n-2].Failed() {
 		first, second := runs[n-2], runs[n-1]
-		runs = slices.Clone(runs[:n-1])
+		runs = runs[:n-1]
 		if second.Succeeded() {
-			runs[n-2] = second
-			r.Warnings = append(r.Warnings, fmt.Sprintf("The check passed only after %s more for the nodes to settle (--settle-timeout). At first it failed: %s.",
-				sentence.Seconds(second.Invoke-first.Complete), sentence.OneLine(first.Problem())))
+			runs = runs[:n-2]
+			const text = "The check failed before the nodes had had time to settle (%s). It passed when it was repeated, which proves nothing. Run the trial again."
+			promise.doubt(fmt.Sprintf(text, sentence.OneLine(first.Problem())))
 		}
 	}
 	for _, d := range runs {

@@ -61,7 +61,7 @@ func TestEveryNodeAnswersDrivers(t *testing.T) {
 	}
 }
 
-func TestEarlyCheckCountsUnlessItsRepetitionPasses(t *testing.T) {
+func TestARepetitionDoesNotOverruleAnEarlyCheck(t *testing.T) {
 	run := drivenRun(driverrun.Traits{}, func(string, time.Duration) bool { return false })
 	check := history.Operation{
 		Process: 100, Node: "n1", Kind: history.DriverRun, Key: "check", Invoke: 11 * time.Second, Complete: 12 * time.Second, Outcome: history.Info,
@@ -74,7 +74,7 @@ func TestEarlyCheckCountsUnlessItsRepetitionPasses(t *testing.T) {
 	check.Process, check.Invoke, check.Complete, check.Outcome = 101, 13*time.Second, 14*time.Second, history.OK
 	check.Input, check.Output = history.JSON(driverrun.Input{Purpose: driverrun.Check, Checks: true}), history.Value{}
 	run.History.Operations = append(run.History.Operations, check)
-	if got := checker.Check(t.Context(), run, checker.Register, checker.Options{}); got.AsClaimed != checker.AsClaimed {
+	if got := checker.Check(t.Context(), run, checker.Register, checker.Options{}); got.AsClaimed != checker.Undecided {
 		t.Errorf("with a repetition: got %v: %s", got.AsClaimed, got.Why())
 	}
 }

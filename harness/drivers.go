@@ -11,7 +11,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/driving"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
@@ -87,8 +86,8 @@ func (r *run) prepareDrivers(ctx context.Context) (err error) {
 	r.drivers, err = driving.New(ctx, r.Target.Drivers, driving.Config{
 		Cluster: clientSide{r.members}, Serving: r.members.Serving, Guard: r.guard, Secrets: r.secrets, Dir: r.files, Tally: r.tally,
 		Seed: r.Seed, Random: random(r.Seed, driversStream), Rate: r.Rate, LeaderOnly: r.Target.LeaderOnly, Logf: r.tell,
-		StartTimeout: r.limits().AtMost(r.startTimeout(), limits.ForClosing), Recovery: r.Recovery, Bound: r.policy().Bound(guarantee.LongFault),
-		Settle: r.limits().Cache(),
+		Topology: r.layout.Topology, Companions: len(r.Target.Services.Companions) > 0,
+		Limits: r.limits(), Recovery: r.Recovery, Bound: r.policy().Bound(guarantee.LongFault),
 	})
 	if err == nil {
 		err = r.drivers.Prepare(ctx)
@@ -129,7 +128,7 @@ func (r *run) startDrivers(ctx context.Context, w *workers) source {
 				unrecovered := r.awaitDrivers(ctx)
 				r.awaitOneLeader(ctx)
 				r.begin(history.Final)
-				r.drivers.Check(ctx, unrecovered)
+				r.checkDrivers(ctx, unrecovered)
 				return r.failure(ctx)
 			},
 		}
@@ -148,11 +147,23 @@ func (r *run) startDrivers(ctx context.Context, w *workers) source {
 func (r *run) awaitDrivers(ctx context.Context) error {
 	concurrently.Sleep(ctx, r.healed+r.Recovery-r.recorder.Now()) // A load that runs once may have ended the phase.
 	r.drivers.Drain(ctx)
-	err := r.recovery.AwaitDrivers(ctx, r.drivers.Ledger, r.healed, func(nodes []cluster.Node) { r.drivers.Retry(ctx, nodes) })
+	err := r.retryDrivers(ctx)
 	if before, after := r.firstTraffic(), r.drivers.Traffic(ctx); before != nil && after != nil {
 		r.tried = map[history.Counter]int64{driverrun.NodesTried: int64(len(after.Since(before)))}
 	}
 	return err
+}
+
+// retryDrivers repeats the drivers until they have recovered, and records it if they do not.
+func (r *run) retryDrivers(ctx context.Context) error {
+	return r.recovery.AwaitDrivers(ctx, r.drivers.Ledger, r.healed, func(nodes []cluster.Node) { r.drivers.Retry(ctx, nodes) })
+}
+
+// checkDrivers runs the check, and then tests the recovery of the nodes at which the load could not run before.
+func (r *run) checkDrivers(ctx context.Context, unrecovered error) {
+	if r.drivers.Check(ctx, unrecovered) && r.drivers.Widen(ctx, r.baseline) {
+		_ = r.retryDrivers(ctx) // The failure is in the record.
+	}
 }
 
 // closeDrivers kills the drivers that still run. It may be called again.

@@ -74,7 +74,7 @@ func recording(value int) *drivers.Driver {
 }
 
 // drive runs a trial of a plan. A nil workload means that there are no clients.
-func drive(t *testing.T, plan drivers.Plan, workload harness.Workload) (*history.Run, checker.Result, error) {
+func drive(t *testing.T, plan drivers.Plan, workload harness.Workload, changes ...func(*harness.Trial)) (*history.Run, checker.Result, error) {
 	t.Helper()
 	if workload == nil {
 		var err error
@@ -84,9 +84,13 @@ func drive(t *testing.T, plan drivers.Plan, workload harness.Workload) (*history
 	}
 	target := new(store).target()
 	target.Drivers = func(context.Context, cluster.Cluster, *rand.Rand) (drivers.Plan, error) { return plan, nil }
-	return harness.Run(t.Context(), harness.Trial{
+	trial := harness.Trial{
 		Target: target, Workload: workload, Nodes: 3, Quiet: time.Second, Duration: 3 * time.Second, Recovery: time.Second, Seed: 1, Dir: t.TempDir(),
-	})
+	}
+	for _, change := range changes {
+		change(&trial)
+	}
+	return harness.Run(t.Context(), trial)
 }
 
 // outcomeOf describes how a trial has ended.

@@ -148,7 +148,7 @@ func (r *run) finishClients(ctx, clean context.Context, healed time.Duration, wo
 	}
 	r.awaitOneLeader(ctx)
 	if r.drivers != nil && !r.measured {
-		r.drivers.Check(ctx, r.awaitDrivers(ctx))
+		r.checkDrivers(ctx, r.awaitDrivers(ctx))
 	}
 	if !r.measured && !r.recovery.Failed() && !r.watch.sawCrash() {
 		healthyPhase{r.Trial, r.load, workers, r.recoveryTimeout()}.run(ctx)

@@ -191,22 +191,6 @@ func TestDriversAtSeveralNodes(t *testing.T) {
 	}
 }
 
-func TestParallelRunsAreSpread(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		recorded, _, err := drive(t, drivers.Plan{Load: loadOf(works), Width: 3, Check: checkOf(works)}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		runs := map[string]int{}
-		for _, o := range recorded.History.Operations {
-			runs[o.Node]++
-		}
-		if min(runs["n1"], runs["n2"], runs["n3"]) < 30 {
-			t.Errorf("the nodes got %v runs of 0.1 s in 4 s", runs)
-		}
-	})
-}
-
 // Unless the faults wait, the node is back before the recovery timeout at the end of the trial has passed.
 func TestARestartWaitsForAStuckNode(t *testing.T) {
 	for length, want := range map[time.Duration]checker.Conformance{20 * time.Second: checker.AsClaimed, 80 * time.Second: checker.NotAsClaimed} {
@@ -224,31 +208,6 @@ func TestARestartWaitsForAStuckNode(t *testing.T) {
 				trial.Nemesis, trial.Duration, trial.Rate = nemesis.Kills("n1"), 0, 100
 			})
 			expectOutcome(t, recorded, result, want, "")
-		})
-	}
-}
-
-func TestTheCheckAllowsForRunsAtOtherNodes(t *testing.T) {
-	for lag, want := range map[time.Duration]checker.Conformance{10 * time.Second: checker.AsClaimed, forGood: checker.NotAsClaimed} {
-		synctest.Test(t, func(t *testing.T) {
-			var replicated time.Time // when n1 will have all updates
-			load := func(ctx context.Context, call drivers.Call) error {
-				if call.Node != "n1" {
-					replicated = time.Now().Add(lag)
-				}
-				return works(ctx, call)
-			}
-			check := func(ctx context.Context, call drivers.Call) error {
-				if time.Now().Before(replicated) {
-					return complains(ctx, call)
-				}
-				return nil
-			}
-			recorded, result, err := drive(t, drivers.Plan{Load: loadOf(load), Check: checkOf(check)}, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			expectOutcome(t, recorded, result, want, "3 rows are missing")
 		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"slices"
 	"strings"
 	"time"
@@ -90,7 +91,7 @@ func understood(events []history.Event, until time.Duration) bool {
 		switch e.Type {
 		case history.PhaseBegins, history.Inject, history.Heal, history.Skip, history.Stop, history.Crash, history.Logged, history.Unserved, history.Unlinked, history.Unbegun, history.Members,
 			history.Failover, history.Waited, history.Stall, history.Listens, history.Coverage, history.Quorum, history.Liveness, history.Storm, history.Restart, history.AgedData,
-			driverrun.StepEvent, driverrun.EndEvent, leadership.SpanEvent, leadership.EndEvent, leadership.RivalsEvent:
+			driverrun.StepEvent, driverrun.EndEvent, leadership.SpanEvent, leadership.EndEvent, leadership.RivalsEvent, marks.Unconfirmed:
 			return false
 		}
 		return e.Time <= until

@@ -105,7 +105,7 @@ func gapsOf(run *history.Run, loads []*recovery) (gaps Gaps, uncoveredUpdates in
 // Warnings say what makes a trial worth less than it seems, but change no verdict.
 func Warnings(run *history.Run, s statistics.Statistics) []string {
 	return slices.Concat(forcedStopWarning(run), shortFaults(run, s), unservedFaults(run), fewAnswers(run, s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run),
-		rivals(run), conflicts(run))
+		rivals(run), conflicts(run), unconfirmed(run))
 }
 
 // eventsOf returns the run's events of one type.

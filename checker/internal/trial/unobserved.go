@@ -111,6 +111,9 @@ func effortOfDrivers(run *history.Run, runs []driverrun.Run) (vacuous string, ca
 	if !load.Everywhere && !run.Manifest.LeaderOnly && xslices.Count(run.Nodes(), topology.Of(run.Manifest).Serves) > 1 {
 		note("the load was not tried at each node after the faults")
 	}
+	if load.Confined {
+		note("races between nodes, because the parallel runs of the load all used one node")
+	}
 	switch tried, counted := coverage[0].Activity.Counts[driverrun.NodesTried]; {
 	case !counted:
 		note("the drivers' traffic during the faults was not observed")

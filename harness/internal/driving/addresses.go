@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
@@ -18,7 +19,7 @@ type addresses struct {
 	turn    int // selects the home node
 	running map[cluster.Node]int
 	ended   map[cluster.Node]time.Time
-	took    time.Duration // by the last run that succeeded
+	took    time.Duration // by the last run that succeeded, other than the check
 }
 
 // home returns the node of the check, and of the load unless that is spread. It changes after a run has failed there, as
@@ -31,7 +32,7 @@ func (r *Runner) home() cluster.Node {
 }
 
 // use notes that a run begins at a node, and returns the function to call at its end.
-func (r *Runner) use(node cluster.Node) (end func(succeeded bool)) {
+func (r *Runner) use(node cluster.Node, purpose driverrun.Purpose) (end func(succeeded bool)) {
 	a, began, atHome := &r.addresses, time.Now(), node == r.home()
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -42,9 +43,10 @@ func (r *Runner) use(node cluster.Node) (end func(succeeded bool)) {
 		defer a.mu.Unlock()
 		a.running[node]--
 		a.ended[node] = time.Now()
-		if succeeded {
+		if succeeded && purpose != driverrun.Check {
 			a.took = time.Since(began)
-		} else if atHome && a.turn == turn {
+		}
+		if !succeeded && atHome && a.turn == turn {
 			a.turn++
 		}
 	}

@@ -36,7 +36,7 @@ func (r *Runner) call(ctx context.Context, d *drivers.Driver, purpose driverrun.
 	if !d.Contained {
 		run.Node = node
 	}
-	end := r.use(node)
+	end := r.use(node, purpose)
 	complete := r.invoke(&run.Operation)
 	err := r.execute(ctx, d, call)
 	if err == nil && d.History != nil {
@@ -171,10 +171,6 @@ func (r *Runner) conclude(run *driverrun.Run, d *drivers.Driver, err error, text
 		run.Outcome, run.Error = history.Fail, run.Problem()
 	case unknown || !d.Checks: // It may have done a part of its work.
 		run.Outcome, run.Error = history.Info, run.Problem()
-	case run.Purpose == driverrun.EarlyCheck:
-		run.Outcome, run.Error = history.Info, run.Problem()
-		run.Operation.Output = history.JSON(driverrun.Output{EarlyFailure: run.Failure, Lines: run.Lines, Recorded: run.Recorded})
-		return
 	default:
 		run.Outcome, run.Operation.Output = history.Fail, history.JSON(run.Output)
 		return

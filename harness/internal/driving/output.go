@@ -87,7 +87,7 @@ func (r *Runner) saveLog(run driverrun.Run, text string, shortened bool) error {
 	if run.Failed() {
 		spent, limit = &b.violations, maxViolationLogs
 	}
-	fits := text == "" || *spent+len(text) <= limit || run.Purpose == driverrun.Check || run.Purpose == driverrun.EarlyCheck
+	fits := text == "" || *spent+len(text) <= limit || run.Purpose == driverrun.Check
 	if shortened || !fits {
 		b.incomplete++
 	}

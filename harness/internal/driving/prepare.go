@@ -11,12 +11,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/assertions"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 const (
@@ -39,16 +37,18 @@ func (r *Runner) Prepare(ctx context.Context) error {
 		return nil
 	}
 	r.Logf("trying the load without faults …")
+	r.links(ctx) // A world may begin to count at the first reading.
 	before, began := r.Traffic(ctx), time.Now()
 	run := r.call(ctx, load, driverrun.Load, r.home())
 	for tried := 1; !run.Succeeded(); tried++ { // Nodes may listen before they serve.
-		starting := !load.Checks && run.Outcome == history.Info && time.Since(began) < r.StartTimeout
+		patience := startPatience(r.Limits, run)
+		starting := !load.Checks && run.Outcome == history.Info && time.Since(began) < patience
 		seeking := r.LeaderOnly && tried < len(r.Serving())
 		if !starting && !seeking || !concurrently.Sleep(ctx, service.Pause(retryPause, time.Since(began))) {
 			return failedWithoutFaults("the load", run)
 		}
 		if tried == len(r.Serving())+1 {
-			r.Logf("repeating the load for up to %v (--start-timeout): %s", r.StartTimeout, run.Problem())
+			r.Logf("repeating the load for up to %v (--start-timeout): %s", patience.Round(time.Second), run.Problem())
 		}
 		run = r.call(ctx, load, driverrun.Load, r.home())
 	}
@@ -67,21 +67,9 @@ func (r *Runner) Prepare(ctx context.Context) error {
 	elsewhere := time.Duration(len(r.Serving())-1) * r.addresses.took
 	if (r.Quick || elsewhere <= shortLoad) && !load.Checks {
 		r.Pinned = r.Quick && slices.Equal(r.Traffic(ctx).Since(before), []cluster.Node{r.home()})
-		r.Everywhere = !r.LeaderOnly && r.worksElsewhere(ctx, r.hurried(*load, 0))
-		r.Spread = r.Everywhere && r.plan.Width > 1
+		r.chooseNodes(ctx)
 	}
 	return nil
-}
-
-// worksElsewhere reports whether the load works at all other nodes too. Neither a failure nor an assertion counts there.
-func (r *Runner) worksElsewhere(ctx context.Context, load *drivers.Driver) bool {
-	tally := r.Tally
-	r.Tally = assertions.NewTally(nil, r.Secrets)
-	defer func() { r.Tally = tally }()
-	fails := func(node cluster.Node) bool {
-		return node != r.home() && !r.call(ctx, load, driverrun.Load, node).Succeeded()
-	}
-	return len(r.Serving()) > 1 && !slices.ContainsFunc(r.Serving(), fails)
 }
 
 func failedWithoutFaults(what string, run driverrun.Run) error {
@@ -113,19 +101,30 @@ func (t Traffic) Since(before Traffic) []cluster.Node {
 
 // Traffic returns the counts so far, or nil unless there is a repeated load whose packets the world can count.
 func (r *Runner) Traffic(ctx context.Context) Traffic {
-	metered, ok := cluster.As[cluster.Metered](r.Cluster)
-	if !ok || r.plan.Load == nil || r.plan.Load.Contained {
+	if r.plan.Load == nil || r.plan.Load.Contained {
 		return nil
 	}
-	activity, err := metered.Activity(ctx)
 	counts := Traffic{}
-	for link, usage := range activity.Links {
+	for link, usage := range r.links(ctx) {
 		if link.From == cluster.Clients {
 			counts[link.To] += usage.Total
 		}
 	}
-	if err != nil || len(counts) == 0 {
+	if len(counts) == 0 {
 		return nil
 	}
 	return counts
+}
+
+// links returns the use of the links whose packets the world can count.
+func (r *Runner) links(ctx context.Context) map[cluster.Link]cluster.Usage {
+	metered, ok := cluster.As[cluster.Metered](r.Cluster)
+	if !ok {
+		return nil
+	}
+	activity, err := metered.Activity(ctx)
+	if err != nil {
+		return nil
+	}
+	return activity.Links
 }

@@ -19,11 +19,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/assertions"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
@@ -48,10 +50,12 @@ type Config struct {
 	Rate float64
 	// LeaderOnly means that a load may fail at all nodes but one.
 	LeaderOnly bool
-	// StartTimeout limits the wait for a first load to succeed, and Recovery is the length of the recovery phase.
-	StartTimeout, Recovery time.Duration
-	// Settle is how long an update may take to reach another node.
-	Settle time.Duration
+	// Topology has the nodes' roles. Companions means that other services run beside the nodes.
+	Topology   topology.Topology
+	Companions bool
+	Limits     limits.Limits
+	// Recovery is the length of the recovery phase.
+	Recovery time.Duration
 	// Bound is the claimed limit on outages, or 0.
 	Bound time.Duration
 	Logf  func(format string, args ...any)
@@ -69,7 +73,7 @@ type Recording struct {
 }
 
 // A Runner runs the drivers of one trial. Its methods are called in the order New, Prepare, Start, Healed, Drain, Retry,
-// Check and Close.
+// Check, Widen, Retry and Close.
 type Runner struct {
 	Config
 	driverrun.Traits
@@ -82,6 +86,7 @@ type Runner struct {
 	succeeded, unsuccessful atomic.Int64
 	addresses               addresses
 	healedAt                atomic.Int64 // a time.Duration
+	visitsLater             bool         // whether the load is tried at the other nodes only after the check
 
 	recording *Recording
 	lanes     chan *history.Lane // that are not in use
@@ -266,9 +271,9 @@ func (r *Runner) Retry(ctx context.Context, nodes []cluster.Node) {
 	}
 }
 
-// Check runs the plan's check, or records why it cannot. Unrecovered is nil if the drivers work again. The last command
-// of a suite runs in any case, because it may be what tests recovery.
-func (r *Runner) Check(ctx context.Context, unrecovered error) {
+// Check runs the plan's check once, or records why it cannot. Unrecovered is nil if the drivers work again. The last command
+// of a suite runs in any case, because it may be what tests recovery. It returns false if the trial can no longer pass.
+func (r *Runner) Check(ctx context.Context, unrecovered error) bool {
 	var obstacle error
 	if unended := r.unended.Load(); unended != nil && !r.plan.Interrupts {
 		obstacle = errors.New(*unended)
@@ -277,23 +282,29 @@ func (r *Runner) Check(ctx context.Context, unrecovered error) {
 	}
 	switch {
 	case r.plan.Check == nil || ctx.Err() != nil:
+		return obstacle == nil
 	case obstacle == nil:
-		concurrently.Sleep(ctx, r.untilReplicated())
-		home := r.home()
-		if !r.Everywhere {
-			r.call(ctx, r.plan.Check, driverrun.Check, home)
-		} else if r.call(ctx, r.plan.Check, driverrun.EarlyCheck, home).Failed() {
-			r.Logf("the check has failed; repeating it in %v, in case the load's runs at other nodes were not replicated yet …", r.Settle)
-			if concurrently.Sleep(ctx, r.Settle) {
-				r.call(ctx, r.plan.Check, driverrun.Check, home)
-			}
-		}
-	default:
-		o := history.Operation{Kind: history.DriverRun, Key: r.plan.Check.Name, Input: history.JSON(driverrun.Input{Purpose: driverrun.Check, Checks: true})}
-		complete := r.invoke(&o)
-		o.Outcome, o.Error = history.Fail, "it was left out, because "+obstacle.Error()
-		complete()
+		r.settle(ctx)
+		return r.call(ctx, r.plan.Check, driverrun.Check, r.home()).Succeeded()
 	}
+	o := history.Operation{Kind: history.DriverRun, Key: r.plan.Check.Name, Input: history.JSON(driverrun.Input{Purpose: driverrun.Check, Checks: true})}
+	complete := r.invoke(&o)
+	o.Outcome, o.Error = history.Fail, "it was left out, because "+obstacle.Error()
+	complete()
+	return false
+}
+
+// settle gives the nodes time to replicate, if the load has run at several or the check may ask some that it has not visited.
+// A check may consume what it reads, so it cannot be repeated instead.
+func (r *Runner) settle(ctx context.Context) {
+	if !r.Everywhere && !r.visitsLater {
+		return
+	}
+	wait := r.Limits.AtMost(r.untilReplicated()+r.Limits.Cache(), limits.ForFinalReads)
+	if wait > limits.Silence && !r.Limits.Virtual {
+		r.Logf("waiting %v for the nodes to settle before the check (--settle-timeout) …", wait.Round(time.Second))
+	}
+	concurrently.Sleep(ctx, wait)
 }
 
 // Close kills the running drivers, and removes their directory.

@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
@@ -219,7 +220,12 @@ func (w *Waiter) record(ctx context.Context, s shortfall, since time.Duration, m
 	for _, node := range slices.Sorted(maps.Keys(s.down)) {
 		w.reported = append(w.reported, node)
 		owes := w.Nodes.owesHealth(node) || errors.Is(s.down[node], errLoops)
-		if owes && !slices.Contains(s.nodes, node) && (!mayStillStart || !errors.Is(s.down[node], errClosed)) {
+		switch {
+		case !owes || slices.Contains(s.nodes, node):
+		case mayStillStart && errors.Is(s.down[node], errClosed):
+		case !s.fails && w.Nodes.mayStayClosed(node, s.down[node]):
+			w.Load.Recorder.Event(history.Event{Type: marks.Unconfirmed, Mode: marks.ClosedPort, Nodes: []cluster.Node{node}, Took: now - since})
+		default:
 			add(history.Event{Mode: service.HealthMode, Nodes: []cluster.Node{node}, Detail: w.Load.Secrets.Mask(s.down[node].Error())})
 		}
 	}

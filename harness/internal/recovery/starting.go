@@ -31,9 +31,10 @@ type Nodes struct {
 	// Health returns the health check of a node, or nil.
 	Health func(cluster.Node) func(context.Context) error
 
-	mu     sync.Mutex
-	before map[cluster.Node]bool          // whether a node that was surveyed listened, or was healthy
-	up     map[cluster.Node]time.Duration // when it was first seen after its last restart
+	mu       sync.Mutex
+	before   map[cluster.Node]bool          // whether a node that was surveyed listened, or was healthy
+	up       map[cluster.Node]time.Duration // when it was first seen after its last restart
+	reopened []cluster.Node                 // that have passed their check after a restart
 }
 
 // Survey finds out which of the nodes listen or are healthy before the faults. It tries each again until end is called, which
@@ -99,6 +100,9 @@ func (n *Nodes) probe(ctx context.Context, nodes []cluster.Node) map[cluster.Nod
 			down[node] = err
 		} else if starting && ctx.Err() == nil && n.Load.Situation.Restarted(node) <= began {
 			n.up[node] = began
+			if err == nil && !slices.Contains(n.reopened, node) {
+				n.reopened = append(n.reopened, node)
+			}
 			n.Load.Recorder.Event(history.Event{Type: history.Listens, Nodes: []cluster.Node{node}})
 		}
 	})
@@ -132,6 +136,17 @@ func (n *Nodes) owesHealth(node cluster.Node) bool {
 	defer n.mu.Unlock()
 	hasStandby := n.Health(node) == nil && slices.ContainsFunc(group, func(peer cluster.Node) bool { return !n.before[peer] })
 	return n.before[node] && !hasStandby && n.mustServe(node)
+}
+
+// mayStayClosed reports whether a node that is down for this reason may have had its port only for being set up. It takes no
+// requests of clients, and no node of its role has opened a port after a restart.
+func (n *Nodes) mayStayClosed(node cluster.Node, why error) bool {
+	if !errors.Is(why, errClosed) || n.Topology.Serves(node) {
+		return false
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return len(n.Topology.With(n.Topology.Roles[node], n.reopened)) == 0
 }
 
 func (n *Nodes) runs(node cluster.Node) bool { return n.Load.Members.State(node) == cluster.Running }

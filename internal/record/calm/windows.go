@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
 	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
@@ -203,6 +204,9 @@ func listening(run *history.Run) func(node string, restarted time.Duration) time
 		for _, e := range run.Events {
 			if e.Type == history.Listens && e.Time >= restarted && slices.Contains(e.Nodes, node) {
 				up = min(up, e.Time)
+			}
+			if e.Type == marks.Unconfirmed && e.Mode == marks.ClosedPort && slices.Contains(e.Nodes, node) {
+				return restarted // Like any node without a port, it is up when it runs.
 			}
 		}
 		return up

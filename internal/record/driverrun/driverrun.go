@@ -35,8 +35,7 @@ const (
 	Recovery Purpose = "recovery" // after the faults, until one succeeds
 	Check    Purpose = "check"    // at the end
 	Scenario Purpose = "scenario" // once, as the source of the faults
-	// EarlyCheck is a Check that is repeated if it fails. Its failure is recorded as an unknown outcome, which releases up to
-	// 0.6.0 ignore.
+	// EarlyCheck is a Check that release 0.7.0 repeated if it failed. Its failure was recorded as an unknown outcome.
 	EarlyCheck Purpose = "early-check"
 )
 
@@ -59,10 +58,12 @@ type Traits struct {
 	Background bool `json:"background,omitempty"`
 	// Quick means that it ends so often that its outcomes show when the system serves.
 	Quick bool `json:"quick,omitempty"`
-	// Everywhere means that it has worked at each of several nodes.
+	// Everywhere means that it works at each of several nodes. That may be found out only after the check.
 	Everywhere bool `json:"everywhere,omitempty"`
 	// Spread means that its parallel runs go to all nodes throughout the trial.
 	Spread bool `json:"spread,omitempty"`
+	// Confined means that they all go to one node instead, because the others may hold their own data.
+	Confined bool `json:"confined,omitempty"`
 	// Pinned means that it has used only the node that it was given, so it should work while others are away.
 	Pinned bool `json:"pinned,omitempty"`
 }

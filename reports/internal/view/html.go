@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"html/template"
 	"io"
 	"maps"
@@ -439,6 +440,8 @@ func newEvent(event history.Event) eventRow {
 		row.What = "message storm: " + event.Detail
 	case history.ReadRepair:
 		row.What = "only reading repaired " + event.Detail
+	case marks.Unconfirmed:
+		row.What = strings.Join(event.Nodes, " ") + " may not have recovered"
 	case history.Listens:
 		row.What += " is up"
 	case driverrun.StepEvent:
