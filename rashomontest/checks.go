@@ -21,8 +21,8 @@ import (
 // A Probe reads the state of one replica. The test fails if two replicas have different hashes at one applied index, if two
 // lead in one term, if a term decreases, or if a replica does not catch up. See [harness.Probe].
 type Probe struct {
-	// Read returns the state of the node at an address, without asking other nodes. It may leave any field zero. It is not
-	// called for dependencies.
+	// Read returns the state of the node at an address, without asking other nodes. It may leave any field zero, in any
+	// answer. It is not called for dependencies.
 	Read func(ctx context.Context, address string) (NodeState, error)
 	// Interval is the time between samples. The default is 500 ms.
 	Interval time.Duration

@@ -14,7 +14,7 @@ import (
 // ProbesFile is the file of a run directory that holds [Probes].
 const ProbesFile = "probes.json"
 
-// NodeState is what one node reports about its replica. Every field is optional.
+// NodeState is what one node reports about its replica. Every field is optional, in every answer.
 type NodeState struct {
 	// Term is the node's term, epoch, view or ballot number.
 	Term uint64 `json:"term,omitempty"`
@@ -27,6 +27,12 @@ type NodeState struct {
 	Hash string `json:"hash,omitempty"`
 	// Group names the node's shard. Nodes are compared only with others of their group.
 	Group string `json:"group,omitempty"`
+
+	// HasTerm, HasLeader and HasApplied say that the node has reported that field, even if it is zero. A probe that
+	// sets one must do so in each answer that has the field. Without them, a zero may be either absent or real.
+	HasTerm    bool `json:"has_term,omitempty"`
+	HasLeader  bool `json:"has_leader,omitempty"`
+	HasApplied bool `json:"has_applied,omitempty"`
 }
 
 // A Sample is one answer of a node's probe.

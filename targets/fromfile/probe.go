@@ -81,10 +81,13 @@ func setField(state *harness.NodeState, word string) (name string, err error) {
 	known := true
 	switch name {
 	case "term":
+		state.HasTerm = true
 		state.Term, err = strconv.ParseUint(value, 10, 64)
 	case "leader":
+		state.HasLeader = true
 		state.Leader, err = strconv.ParseBool(value)
 	case "applied":
+		state.HasApplied = true
 		state.Applied, err = strconv.ParseUint(value, 10, 64)
 	case "hash":
 		state.Hash = value

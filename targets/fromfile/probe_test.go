@@ -25,8 +25,9 @@ func TestProbeAnswers(t *testing.T) {
 		err     string
 	}{
 		{answers: []string{"ok term={{.Reply.term}} leader=true", "ok applied={{.Reply.index}} hash=YQ== group=a"},
-			want: harness.NodeState{Term: 7, Leader: true, Applied: 1<<64 - 1, Hash: "YQ==", Group: "a"}},
-		{answers: []string{`ok applied={{find "offset:([0-9]+)" .Reply.info}}`}, want: harness.NodeState{Applied: 42}},
+			want: harness.NodeState{Term: 7, Leader: true, Applied: 1<<64 - 1, Hash: "YQ==", Group: "a", HasTerm: true, HasLeader: true, HasApplied: true}},
+		{answers: []string{`ok applied={{find "offset:([0-9]+)" .Reply.info}}`}, want: harness.NodeState{Applied: 42, HasApplied: true}},
+		{answers: []string{"ok term=0"}, want: harness.NodeState{HasTerm: true}},
 		{answers: []string{"ok hash={{.Reply.misspelled}}"}, err: `step 1: invalid word "hash="`},
 		{answers: []string{"ok term=1", "ok applied=-1"}, err: `step 2: invalid word "applied=-1"`},
 		{answers: []string{"ok index=3"}, err: `invalid word "index=3"`},

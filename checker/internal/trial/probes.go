@@ -2,6 +2,7 @@ package trial
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
@@ -28,13 +30,14 @@ type ProbeFindings struct {
 type probeCheck struct {
 	ProbeFindings
 	run      *history.Run
+	samples  []history.Sample // that can be assigned to a group
 	reported map[anomaly.Name]int
 }
 
 // CheckProbes checks the samples of a run and whether its replicas caught up. The run's Probes
 // must not be nil.
 func CheckProbes(run *history.Run) ProbeFindings {
-	c := &probeCheck{run: run, reported: map[anomaly.Name]int{}}
+	c := &probeCheck{run: run, samples: grouped(run.Probes.Samples), reported: map[anomaly.Name]int{}}
 	compared := c.checkHashes()
 	c.checkTerms()
 	terms := c.checkLeaders()
@@ -52,7 +55,31 @@ func CheckProbes(run *history.Run) ProbeFindings {
 	if compared == 0 && slices.ContainsFunc(samples, func(s history.Sample) bool { return s.Applied > 0 && s.Hash != "" }) {
 		c.Warnings = append(c.Warnings, "No two probe samples had the same applied index, so no state hashes were compared.")
 	}
+	for _, node := range withoutIndex(samples) {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("The probe never reported an applied index for %s, so it is unknown whether that node caught up.", node))
+	}
 	return c.ProbeFindings
+}
+
+// grouped leaves out the samples without a group of nodes that otherwise name one.
+func grouped(samples []history.Sample) []history.Sample {
+	namesGroup := map[string]bool{}
+	for _, s := range samples {
+		namesGroup[s.Node] = namesGroup[s.Node] || s.Group != ""
+	}
+	return xslices.Filter(samples, func(s history.Sample) bool { return s.Group != "" || !namesGroup[s.Node] })
+}
+
+// withoutIndex returns the nodes that never had an applied index, if the probe has marked that of others.
+func withoutIndex(samples []history.Sample) []string {
+	if !slices.ContainsFunc(samples, func(s history.Sample) bool { return s.HasApplied }) {
+		return nil
+	}
+	hasIndex := map[string]bool{}
+	for _, s := range samples {
+		hasIndex[s.Node] = hasIndex[s.Node] || s.HasApplied || s.Applied > 0
+	}
+	return xslices.Filter(slices.Sorted(maps.Keys(hasIndex)), func(node string) bool { return !hasIndex[node] })
 }
 
 func (c *probeCheck) report(name anomaly.Name, at time.Duration, format string, arguments ...any) {
@@ -72,7 +99,7 @@ type groupNumber struct {
 func (c *probeCheck) checkHashes() (compared int) {
 	first := map[groupNumber]history.Sample{}
 	differing := map[[2]string]bool{}
-	for _, s := range c.run.Probes.Samples {
+	for _, s := range c.samples {
 		if s.Applied == 0 || s.Hash == "" {
 			continue
 		}
@@ -92,33 +119,59 @@ func (c *probeCheck) checkHashes() (compared int) {
 	return compared
 }
 
+// checkTerms compares each term with the last one that its node has reported.
 func (c *probeCheck) checkTerms() {
-	probes := c.run.Probes
-	last := map[[2]string]history.Sample{}
-	for _, s := range probes.Samples {
+	last, optional := map[[2]string]history.Sample{}, leavesOutTerms(c.samples)
+	for _, s := range c.samples {
 		key := [2]string{s.Node, s.Group}
 		before := last[key]
+		restarted := s.Incarnation != before.Incarnation
+		// A node that has lost its term in a restart reports 0, so that counts unless the probe is known to leave terms out.
+		unmarkedZero := s.Term == 0 && !s.HasTerm
+		if unmarkedZero && (optional || !restarted) {
+			continue
+		}
 		last[key] = s
 		if s.Term >= before.Term {
 			continue
 		}
-		when := "later"
-		if s.Incarnation != before.Incarnation {
-			if !probes.DurableTerm || damagedBy(c.run, s.Node, s.Time) || wipedBetween(c.run, s.Node, before.Time, s.Time) {
+		when, advice := "later", ""
+		if restarted {
+			if !c.run.Probes.DurableTerm || damagedBy(c.run, s.Node, s.Time) || wipedBetween(c.run, s.Node, before.Time, s.Time) {
 				continue
 			}
 			when = "after a restart"
 		}
-		c.report(anomaly.TermWentBack, s.Time, "%s reported term %d at %s, but term %d %s, at %s.",
-			s.Node, before.Term, sentence.Seconds(before.Time), s.Term, when, sentence.Seconds(s.Time))
+		if unmarkedZero {
+			advice = " If the probe only left the term out, have it set NodeState.HasTerm whenever it has one."
+		}
+		c.report(anomaly.TermWentBack, s.Time, "%s reported term %d at %s, but term %d %s, at %s.%s",
+			s.Node, before.Term, sentence.Seconds(before.Time), s.Term, when, sentence.Seconds(s.Time), advice)
 	}
+}
+
+// leavesOutTerms reports whether the probe marks the terms that it has, or has given none for a process that had had one.
+func leavesOutTerms(samples []history.Sample) bool {
+	type process struct {
+		node        string
+		incarnation int
+	}
+	hadTerm := map[process]bool{}
+	for _, s := range samples {
+		p := process{s.Node, s.Incarnation}
+		if s.HasTerm || s.Term == 0 && hadTerm[p] {
+			return true
+		}
+		hadTerm[p] = s.Term > 0
+	}
+	return false
 }
 
 // checkLeaders returns the number of terms in which a node reported that it leads.
 func (c *probeCheck) checkLeaders() (terms int) {
 	leaders := map[groupNumber]history.Sample{}
 	contested := map[groupNumber]bool{}
-	for _, s := range c.run.Probes.Samples {
+	for _, s := range c.samples {
 		if !s.Leader || s.Term == 0 {
 			continue
 		}

@@ -57,3 +57,32 @@ func TestCatchUpExemptions(t *testing.T) {
 		}
 	}
 }
+
+func TestAbsentFields(t *testing.T) {
+	sample := func(node string, incarnation int, state history.NodeState) history.Sample {
+		return history.Sample{Node: node, Incarnation: incarnation, NodeState: state}
+	}
+	five, marked := history.NodeState{Term: 5}, history.NodeState{Term: 5, HasTerm: true}
+	none, zero := history.NodeState{}, history.NodeState{HasTerm: true}
+	for name, test := range map[string]struct {
+		samples []history.Sample
+		want    int
+	}{
+		"absent":                       {[]history.Sample{sample("n1", 0, five), sample("n1", 0, none)}, 0},
+		"lower after an absent one":    {[]history.Sample{sample("n1", 0, five), sample("n1", 0, none), sample("n1", 0, history.NodeState{Term: 4})}, 1},
+		"marked zero":                  {[]history.Sample{sample("n1", 0, marked), sample("n1", 0, zero)}, 1},
+		"marked zero after a restart":  {[]history.Sample{sample("n1", 0, marked), sample("n1", 1, zero)}, 1},
+		"absent after a restart":       {[]history.Sample{sample("n1", 0, marked), sample("n1", 1, none)}, 0},
+		"zero after a restart":         {[]history.Sample{sample("n1", 0, five), sample("n1", 1, none)}, 1},
+		"zero, which is absent before": {[]history.Sample{sample("n1", 0, five), sample("n1", 0, none), sample("n1", 1, none)}, 0},
+		"no group": {[]history.Sample{
+			sample("n1", 0, history.NodeState{Group: "a", Term: 1}), sample("n1", 0, history.NodeState{Term: 1, Leader: true}),
+			sample("n2", 0, history.NodeState{Group: "b", Term: 1}), sample("n2", 0, history.NodeState{Term: 1, Leader: true}),
+		}, 0},
+	} {
+		found := CheckProbes(runWithProbes(history.Probes{Probed: true, DurableTerm: true, Samples: test.samples}))
+		if len(found.Violations) != test.want {
+			t.Errorf("%s: got %v, want %d violations", name, found.Violations, test.want)
+		}
+	}
+}

@@ -25,6 +25,8 @@ type Position struct {
 	Index, Required uint64
 	// Hash is compared only in a group in which no node reports an index.
 	Hash string
+	// HasIndex is set by a probe that marks its fields. A node for which it does not has no index.
+	HasIndex bool
 }
 
 // A Wait waits for the members of an idle cluster to catch up.
@@ -104,6 +106,8 @@ func (w Wait) assess(replicas []*replica, goals map[string]uint64) (outcome hist
 		switch goal, reference := goals[r.Group], references[r.Group]; {
 		case r.err != nil:
 			lag.Error = r.err.Error()
+		case goal > 0 && reference.HasIndex && !r.HasIndex && r.Index == 0: // such as an arbiter
+			r.caughtUp = true
 		case goal > 0:
 			r.caughtUp = r.Index >= goal || goal-r.Index <= w.MaxLag
 			lag.Index, lag.Goal, lag.Ahead = r.Index, goal, reference.node

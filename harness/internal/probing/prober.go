@@ -88,7 +88,7 @@ func (p *Prober) AwaitCatchUp(ctx context.Context) *history.CatchUp {
 	var outcome *history.CatchUp
 	if p.Sampler != nil {
 		probed := wait
-		probed.Read = p.appliedPosition
+		probed.Read = p.Sampler.Position
 		if len(samples) == 0 { // waiting will not help a probe that has never answered
 			probed.Limit = 0
 		}
@@ -105,11 +105,6 @@ func (p *Prober) AwaitCatchUp(ctx context.Context) *history.CatchUp {
 		}
 	}
 	return outcome
-}
-
-func (p *Prober) appliedPosition(ctx context.Context, node cluster.Node) (Position, error) {
-	state, err := p.Sampler.Sample(ctx, node)
-	return Position{Group: state.Group, Index: state.Applied, Required: state.Applied, Hash: state.Hash}, err
 }
 
 func (p *Prober) storedPosition(ctx context.Context, node cluster.Node) (Position, error) {

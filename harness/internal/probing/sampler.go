@@ -34,6 +34,7 @@ type Sampler struct {
 type sampledNode struct {
 	incarnation int
 	last        history.Sample
+	usual       usualFields
 	started     chan struct{}
 }
 
@@ -101,6 +102,7 @@ func (s *Sampler) Restarting(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.node(node).incarnation++
+	s.node(node).usual.applied = false
 }
 
 // Started requests a sample of a node that was just started.
@@ -128,6 +130,7 @@ func (s *Sampler) Sample(ctx context.Context, node string) (history.NodeState, e
 	// It is unknown which process gave an answer that overlaps a restart.
 	if sample.Incarnation == n.incarnation && sample != n.last {
 		n.last = sample
+		n.usual.learn(sample.NodeState)
 		sample.Time = s.Now()
 		s.record(sample)
 	}
