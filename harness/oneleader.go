@@ -35,27 +35,28 @@ func (r *run) watchLeaders(ctx context.Context) {
 		return
 	}
 	r.leading = &leading.Watcher{
-		Ask: r.askOneNode, Running: r.members.Running, Restarted: r.load.Situation.Restarted,
+		Ask: r.askOneNode, Timeout: r.watchTimeout(), Running: r.members.Running, Restarted: r.load.Situation.Restarted,
 		Topology: r.layout.Topology, Recorder: r.recorder, Bound: r.policy().Bound(guarantee.Leaders),
 	}
 	r.stopLeaders = r.leading.Start(ctx, slices.Concat(r.members.Tested(), r.members.Spares()))
 }
 
+// watchTimeout returns the usual limit for the question whether a node leads.
+func (r *run) watchTimeout() time.Duration {
+	switch {
+	case !r.Target.listsLeaders():
+		return r.probeTimeout()
+	case r.leaders != nil:
+		return max(minWatchTimeout, r.Timeouts.Leader, r.leaders.slow)
+	}
+	return max(minWatchTimeout, r.Timeouts.Leader)
+}
+
 // askOneNode returns the node's claims. Asking each node by itself gives each answer a time of its own.
 func (r *run) askOneNode(ctx context.Context, node cluster.Node) ([]pacing.Leadership, error) {
 	if !r.Target.listsLeaders() {
-		state, err := r.sampler.Read(ctx, node)
-		if !state.Leader {
-			return nil, err
-		}
-		return []pacing.Leadership{{Node: node, Shard: state.Group, Term: state.Term}}, err
+		return r.sampler.Leaderships(ctx, node)
 	}
-	timeout := max(minWatchTimeout, r.Timeouts.Leader)
-	if r.leaders != nil {
-		timeout = max(timeout, r.leaders.slow)
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	return guard.Call(ctx, r.guard, "the target's Leaders", targetLeaders{&r.Target, someNodes{r.members, []cluster.Node{node}}, r.guard}.listClaims)
 }
 

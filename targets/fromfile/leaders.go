@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
@@ -55,7 +56,7 @@ func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.
 		defer a.session.leaders.close()
 	}
 	var claims []harness.Leadership
-	var last error
+	var failure, denial error
 	asked := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return s.asksLeadership(s.roleOf(c, node)) })
 	for _, r := range concurrently.Map(asked, func(node cluster.Node) response {
 		own := s.roleOf(c, node)
@@ -67,15 +68,19 @@ func (s *system) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.
 	}) {
 		switch {
 		case errors.Is(r.err, harness.ErrPrecondition):
-			last = cmp.Or(last, fmt.Errorf("%s reports that it is not the leader", r.node))
+			denial = cmp.Or(denial, fmt.Errorf("%s reports that it is not the leader", r.node))
 		case r.err != nil:
-			last = fmt.Errorf("%s: %w", r.node, r.err)
+			failure = fmt.Errorf("%s: %w", r.node, r.err)
 		default:
 			claims = append(claims, r.claims...)
 		}
 	}
-	if len(claims) == 0 {
-		return nil, fmt.Errorf("no node reports being the leader; %w", last)
+	switch {
+	case len(claims) > 0:
+	case failure != nil:
+		return nil, fmt.Errorf("no node reports being the leader; %w", failure)
+	default:
+		return nil, fmt.Errorf("%w; %w", leadership.ErrNoLeader, denial)
 	}
 	slices.SortStableFunc(claims, func(a, b harness.Leadership) int { return cmp.Compare(b.Term, a.Term) })
 	return claims, nil

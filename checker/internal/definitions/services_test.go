@@ -47,6 +47,8 @@ func TestOneLeaderAgrees(t *testing.T) {
 		spans, paused, from, to := drawLeaders(rand.New(rand.NewPCG(seed, 1)))
 		pause := history.Event{Type: history.Inject, Fault: 1, Family: history.FamilyPause.Name, Nodes: []string{paused}, Time: at(from)}
 		run := &history.Run{Events: []history.Event{pause, {Type: history.Heal, Fault: 1, Family: pause.Family, Nodes: pause.Nodes, Time: at(to)}}}
+		run.Manifest.Nodes = []string{"n1", "n2", "n3"}
+		run.Events = append(run.Events, history.Event{Type: leadership.EndEvent, Time: at(2 * seconds)})
 		leads := func(s leadership.Span, second int) bool {
 			return s.From <= at(second) && at(second) < s.To && (s.Node != paused || second < from || second >= to)
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
@@ -32,19 +32,17 @@ type overlap struct {
 // OneLeader checks that no two nodes lead for longer than the bound, and that one leads after the faults.
 func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) {
 	spans, end := leadership.SpansOf(j.Run.Events), leadership.EndOf(j.Run.Events)
-	f.count(int(xslices.Sum(spans, func(s leadership.Span) int64 { return s.Answers })), "the run has no record of who led, which a trial makes only under this claim")
-	f.Needed = true
-	overlaps := overlapsOf(j.Run, spans)
-	var longest time.Duration
-	for _, o := range overlaps {
-		longest = max(longest, o.running)
-	}
-	f.Detail = "the smallest bound that the run kept is " + sentence.Seconds(longest)
-	if i := slices.IndexFunc(overlaps, func(o overlap) bool { return o.running > g.Time || g.Time == 0 }); i >= 0 {
-		f.refute(j.twoLeaders(g, overlaps[i]))
-		if longest > 0 {
-			f.Violation.Sentence += " The smallest bound that the run kept is " + sentence.Seconds(longest) + "."
+	countAnswers(&f, j.Run, g, spans)
+	certain, possible := overlapsOf(j.Run, spans), overlapsOf(j.Run, bridged(j.Run, spans))
+	breaks := func(o overlap) bool { return o.running > g.Time || g.Time == 0 }
+	f.Detail = "the smallest bound that the run kept is " + sentence.Seconds(longest(possible).running)
+	if i := slices.IndexFunc(certain, breaks); i >= 0 {
+		f.refute(j.twoLeaders(g, certain[i]))
+		if longest(certain).running > 0 {
+			f.Violation.Sentence += " The smallest bound that the run kept is " + sentence.Seconds(longest(possible).running) + "."
 		}
+	} else if slices.ContainsFunc(possible, breaks) {
+		f.doubt(mayHaveOverlapped(longest(possible)))
 	}
 	switch {
 	case end.Reason != "":
@@ -63,10 +61,53 @@ func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) 
 	return f
 }
 
+// countAnswers adds the evidence. There is none unless the leaders were watched for longer than the bound after something
+// could have made a second one: a fault, or a change of leader.
+func countAnswers(f *Finding, run *history.Run, g guarantee.Guarantee, spans []leadership.Span) {
+	if len(spans) == 0 {
+		f.Unexercised, f.Needed = "the run has no record of who led, which a trial makes only under this claim", true
+		return
+	}
+	nodes, leaders := topology.Of(run.Manifest), leadersOf(spans)
+	challenged, watched := history.Never, leadership.EndOf(run.Events).Time
+	if faults := incident.Until(run.Events, history.Never); len(faults) > 0 {
+		challenged = faults[0].Begin
+	}
+	for _, s := range spans {
+		watched = max(watched, s.From, s.To)
+		if slices.ContainsFunc(leaders, func(first leadership.Span) bool { return areRivals(nodes, first, s) && first.From <= s.From }) {
+			challenged = min(challenged, s.From)
+		}
+	}
+	hasPeer := func(s leadership.Span) bool {
+		return slices.ContainsFunc(run.Nodes(), func(node string) bool { return node != s.Node && nodes.Together(node, s.Node) })
+	}
+	switch {
+	case !slices.ContainsFunc(leaders, hasPeer):
+		f.Unexercised = "no other node could have led"
+	case challenged == history.Never:
+		f.Unexercised = "the run had no fault, and the leader never changed"
+	case watched-challenged <= g.Time:
+		f.Unexercised = fmt.Sprintf("the run ended within %v of its first fault or change of leader; run longer", g.Time)
+	default:
+		f.Evidence = int(xslices.Sum(spans, func(s leadership.Span) int64 { return s.Answers }))
+	}
+}
+
+// leadersOf returns the first span of each node for each shard.
+func leadersOf(spans []leadership.Span) (first []leadership.Span) {
+	seen := map[[2]string]bool{}
+	for _, s := range spans {
+		if key := [2]string{s.Node, s.Shard}; !seen[key] {
+			seen[key], first = true, append(first, s)
+		}
+	}
+	return first
+}
+
 // unchanged names the shards that had only one leader in the whole run.
 func unchanged(run *history.Run, spans []leadership.Span) (shards []string) {
-	nodes := topology.Of(run.Manifest)
-	leaders := xslices.Distinct(xslices.Map(spans, func(s leadership.Span) leadership.Span { return leadership.Span{Node: s.Node, Shard: s.Shard} }))
+	nodes, leaders := topology.Of(run.Manifest), leadersOf(spans)
 	for _, a := range leaders {
 		if !slices.ContainsFunc(leaders, func(b leadership.Span) bool { return areRivals(nodes, a, b) }) {
 			shards = append(shards, cmp.Or(a.Shard, a.Node))
@@ -79,10 +120,49 @@ func areRivals(nodes topology.Topology, a, b leadership.Span) bool {
 	return a.Node != b.Node && a.Shard == b.Shard && nodes.Together(a.Node, b.Node)
 }
 
+// absencesOf returns the incidents during which nodes were paused or down.
+func absencesOf(run *history.Run) []incident.Incident {
+	return xslices.Filter(incident.Until(run.Events, history.Never), func(f incident.Incident) bool { return f.Of().Away })
+}
+
+// bridged returns the periods in which nodes may have led. It joins the spans that only failed queries separate, unless the
+// node was paused or down in between. The spans of each node must be in order.
+func bridged(run *history.Run, spans []leadership.Span) (joined []leadership.Span) {
+	absences, latest := absencesOf(run), map[[2]string]int{}
+	for _, s := range spans {
+		key := [2]string{s.Node, s.Shard}
+		i, follows := latest[key]
+		wasAway := func(f incident.Incident) bool {
+			return slices.Contains(f.Nodes, s.Node) && f.Begin < s.From && f.End > joined[i].To
+		}
+		if follows && s.Resumes && !slices.ContainsFunc(absences, wasAway) {
+			joined[i].To = s.To
+			continue
+		}
+		latest[key] = len(joined)
+		joined = append(joined, s)
+	}
+	return joined
+}
+
+// longest returns the zero value if there are no overlaps.
+func longest(overlaps []overlap) overlap {
+	if len(overlaps) == 0 {
+		return overlap{}
+	}
+	return slices.MaxFunc(overlaps, func(a, b overlap) int { return cmp.Compare(a.running, b.running) })
+}
+
+func mayHaveOverlapped(o overlap) string {
+	return fmt.Sprintf("%s and %s may both have led for %s from %s, but a leader query failed between two yes answers; "+
+		"let the query answer at once during faults, or raise --leader-timeout",
+		o.first.Node, o.second.Node, sentence.Seconds(o.running), sentence.Seconds(o.From))
+}
+
 // overlapsOf returns the overlaps of the spans, the earliest first.
 func overlapsOf(run *history.Run, spans []leadership.Span) (overlaps []overlap) {
-	nodes := topology.Of(run.Manifest)
-	absences := xslices.Filter(incident.Until(run.Events, history.Never), func(f incident.Incident) bool { return f.Of().Away })
+	nodes, absences := topology.Of(run.Manifest), absencesOf(run)
+	spans = slices.Clone(spans)
 	slices.SortStableFunc(spans, func(a, b leadership.Span) int { return cmp.Compare(min(a.From, a.To), min(b.From, b.To)) })
 	for i, a := range spans {
 		for _, b := range spans[i+1:] {

@@ -24,14 +24,17 @@ const (
 	// A node is asked about queriesPerBound times within the bound, with a pause between minPause and maxPause.
 	queriesPerBound    = 20
 	minPause, maxPause = 100 * time.Millisecond, 500 * time.Millisecond
+	// maxDoublings limits how the timeout grows while a leader's queries fail. A query that is lost hides later answers.
+	maxDoublings = 2
 	// maxNamed limits the shards that an event names.
 	maxNamed = 5
 )
 
 // A Watcher follows who leads. Its methods may be called concurrently.
 type Watcher struct {
-	// Ask returns the claims of one node. An error means that it has none.
+	// Ask returns the claims of one node, or an error if they are unknown. Timeout is its usual limit.
 	Ask     func(context.Context, cluster.Node) ([]pacing.Leadership, error)
+	Timeout time.Duration
 	Running func(cluster.Node) bool
 	// Restarted returns when a fault last restarted a node.
 	Restarted func(cluster.Node) time.Duration
@@ -45,6 +48,7 @@ type Watcher struct {
 	seats    []pacing.Leadership // the first claim to each shard of each group
 	recorded int
 	led      time.Duration // when the last query was sent that had a claim
+	habits   map[cluster.Node]habit
 	lastErr  error
 }
 
@@ -54,67 +58,81 @@ type span struct {
 	restarted time.Duration
 }
 
+// isContinuedBy reports whether an answer of the span's node has the same leadership. A term of 0 is absent.
+func (s *span) isContinuedBy(a answer) bool {
+	return s.restarted == a.restarted && slices.ContainsFunc(a.claims, func(claim pacing.Leadership) bool {
+		return claim.Shard == s.Shard && (claim.Term == s.term || min(claim.Term, s.term) == 0)
+	})
+}
+
 // Start asks the nodes until stop is called, which may be done again.
 func (w *Watcher) Start(ctx context.Context, nodes []cluster.Node) (stop func()) {
+	w.habits = map[cluster.Node]habit{}
 	return sync.OnceFunc(concurrently.Start(ctx, func(ctx context.Context) {
 		concurrently.Do(nodes, func(node cluster.Node) { w.watch(ctx, node) })
 	}))
 }
 
+func (w *Watcher) pause() time.Duration { return min(max(w.Bound/queriesPerBound, minPause), maxPause) }
+
 func (w *Watcher) watch(ctx context.Context, node cluster.Node) {
-	defer w.note(node, nil, span{})
-	for {
-		answer, pause := span{restarted: w.Restarted(node)}, min(max(w.Bound/queriesPerBound, minPause), maxPause)
-		var claims []pacing.Leadership
-		if w.Running(node) {
-			answer.To = w.Recorder.Now()
-			claims = w.ask(ctx, node)
-			answer.From = w.Recorder.Now()
+	defer w.note(node, answer{}, nil)
+	var interrupted []*span // by failed queries, with no answer since
+	for failures := 0; ; {
+		a := w.askAgainIfQuick(ctx, node, w.Timeout<<min(failures, maxDoublings))
+		ended := w.note(node, a, interrupted)
+		if a.unknown {
+			interrupted = append(interrupted, ended...)
+		} else {
+			interrupted = nil
 		}
-		w.note(node, claims, answer)
+		pause := w.pause()
+		if len(interrupted) > 0 { // The node's next answer matters, so it is asked soon and may take longer.
+			pause = minPause
+			failures++
+		} else {
+			failures = 0
+		}
 		if !concurrently.Sleep(ctx, pause) {
 			return
 		}
 	}
 }
 
-func (w *Watcher) ask(ctx context.Context, node cluster.Node) []pacing.Leadership {
-	claims, err := w.Ask(ctx, node)
-	if err != nil {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.lastErr = err
-		return nil
-	}
-	return xslices.Filter(claims, func(claim pacing.Leadership) bool { return claim.Node == node })
-}
-
-// note extends the node's spans that the claims continue, records its others, and opens new ones. Answer has the query's times.
-func (w *Watcher) note(node cluster.Node, claims []pacing.Leadership, answer span) {
+// note extends the node's spans that the answer continues, and opens new ones, which may resume interrupted ones. It records
+// and returns those that have ended.
+func (w *Watcher) note(node cluster.Node, a answer, interrupted []*span) (ended []*span) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.open = slices.DeleteFunc(w.open, func(s *span) bool {
-		continues := s.restarted == answer.restarted && slices.Contains(claims, pacing.Leadership{Node: node, Shard: s.Shard, Term: s.term})
-		if s.Node != node || continues {
+		if s.Node != node || s.isContinuedBy(a) {
 			return false
 		}
+		ended = append(ended, s)
 		w.recorded++
 		if w.recorded <= leadership.MaxSpans {
 			w.Recorder.Event(s.Event())
 		}
 		return true
 	})
-	for _, claim := range claims {
+	for _, claim := range a.claims {
 		s := xslices.Find(w.open, func(s *span) bool { return s.Node == node && s.Shard == claim.Shard })
 		if s == nil {
-			s = &span{leadership.Span{Node: node, Shard: claim.Shard, From: answer.From}, claim.Term, answer.restarted}
+			s = &span{Span: leadership.Span{Node: node, Shard: claim.Shard, From: a.arrived}, restarted: a.restarted}
+			s.Resumes = slices.ContainsFunc(interrupted, func(earlier *span) bool {
+				return earlier.Shard == claim.Shard && earlier.isContinuedBy(a)
+			})
 			w.open = append(w.open, s)
 		}
-		s.To, s.Answers, w.led = answer.To, s.Answers+1, max(w.led, answer.To)
+		s.To = a.sent
+		s.Answers++
+		s.term = cmp.Or(claim.Term, s.term)
+		w.led = max(w.led, a.sent)
 		if !slices.ContainsFunc(w.seats, func(seat pacing.Leadership) bool { return w.holds(s, seat) }) {
 			w.seats = append(w.seats, claim)
 		}
 	}
+	return ended
 }
 
 // holds reports whether a span is of the same shard and group as a claim.

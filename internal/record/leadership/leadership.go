@@ -2,6 +2,7 @@
 package leadership
 
 import (
+	"errors"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -22,11 +23,15 @@ const (
 // MaxSpans limits the spans that a run records.
 const MaxSpans = 100_000
 
+// ErrNoLeader is wrapped by the error of a query that every node has answered with no.
+var ErrNoLeader = errors.New("no node reports being the leader")
+
 // The counters of a SpanEvent.
 const (
 	from    history.Counter = "from_ns"
 	to      history.Counter = "to_ns"
 	answers history.Counter = "answers"
+	resumes history.Counter = "resumes"
 )
 
 // A Span is a series of consecutive answers in which a node said that it leads a shard, without a restart or a new term.
@@ -36,13 +41,19 @@ type Span struct {
 	// single answer To is the earlier one, and the node led at some moment in between.
 	From, To time.Duration
 	Answers  int64
+	// Resumes means that only failed queries separate it from the node's previous span, so the node may have led in between.
+	Resumes bool
 }
 
 // Event returns the span's event.
 func (s Span) Event() history.Event {
+	counts := map[history.Counter]int64{from: int64(s.From), to: int64(s.To), answers: s.Answers}
+	if s.Resumes {
+		counts[resumes] = 1
+	}
 	return history.Event{
 		Type: SpanEvent, Time: max(s.From, s.To), Took: max(s.To-s.From, 0), Nodes: []string{s.Node}, Detail: s.Shard,
-		Activity: &history.Activity{Counts: map[history.Counter]int64{from: int64(s.From), to: int64(s.To), answers: s.Answers}},
+		Activity: &history.Activity{Counts: counts},
 	}
 }
 
@@ -53,7 +64,10 @@ func SpansOf(events []history.Event) []Span {
 			return Span{}, false
 		}
 		counts := e.Activity.Counts
-		return Span{e.Nodes[0], e.Detail, time.Duration(counts[from]), time.Duration(counts[to]), counts[answers]}, true
+		return Span{
+			Node: e.Nodes[0], Shard: e.Detail, From: time.Duration(counts[from]), To: time.Duration(counts[to]),
+			Answers: counts[answers], Resumes: counts[resumes] > 0,
+		}, true
 	})
 }
 
