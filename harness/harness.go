@@ -118,6 +118,7 @@ type Trial struct {
 	watched    bool             // for violations while it runs
 	replay     replaySource
 	prepared   []cluster.Fault // that a scenario needs besides those of its nemesis
+	ownWrites  ownWrites       // of a scenario
 
 	idleObservers int // the first of the observers, for which the nodes have no connections
 

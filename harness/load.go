@@ -41,7 +41,7 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 	t, l := w.trial, w.load
 	w.workload = t.Workload
 	if s, ok := t.Nemesis.(scenario); ok {
-		w.workload = s.Load(t.Workload)
+		w.workload = s.Load(t.Workload, t.ownWrites.when)
 	}
 	deletes, canDelete := t.deletion()
 	w.observers = t.newObservers(l, &w.unread)

@@ -150,6 +150,7 @@ func (r *run) finishClients(ctx, clean context.Context, healed time.Duration, wo
 	if r.drivers != nil && !r.measured {
 		r.checkDrivers(ctx, r.awaitDrivers(ctx))
 	}
+	r.tryWritesAfterSteps(ctx)
 	if !r.measured && !r.recovery.Failed() && !r.watch.sawCrash() {
 		healthyPhase{r.Trial, r.load, workers, r.recoveryTimeout()}.run(ctx)
 	}

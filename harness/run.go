@@ -80,6 +80,7 @@ type run struct {
 	loadEnded bool             // whether the workload or Operations ended the faults phase
 	measured  bool             // the trial only measured the system for a comparison
 	healed    time.Duration    // when the last fault was healed
+	writable  *writable        // after the steps of a scenario; nil unless that was tried
 	unparsed  unparsedAnswers
 	programs  *programs
 }
@@ -143,6 +144,7 @@ func (r *run) onCluster(ctx context.Context, do func(context.Context) error) (le
 	}
 	waiting := &startWait{logf: r.tell}
 	env := &runenv.Env{Settings: r.Settings, Secrets: r.secrets, Waiting: waiting.failed, Logs: filepath.Join(r.files, history.LogsDir)}
+	env.Jobs = r.policy().Needs(guarantee.LateEffects)
 	if err := r.build(ctx, env); err != nil {
 		return nil, whyNot(ctx, err)
 	}

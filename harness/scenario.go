@@ -21,7 +21,7 @@ type scenario interface {
 	// PlayWith replaces Play. It returns with everything healed.
 	PlayWith(context.Context, Stage, drivers.Controls) error
 	// Load returns the source of the workers' operations in a new trial of the workload.
-	Load(Workload) Workload
+	Load(Workload, drivers.OwnWrites) Workload
 	// Idles reports whether the workers, of which there is then one at each node, issue nothing during the steps.
 	Idles() bool
 }

@@ -63,9 +63,9 @@ func Run(ctx context.Context, trial Trial) (*history.Run, checker.Result, error)
 		defer cancel()
 	}
 	defer trial.watchGarbage()()
-	recorded, result, left, err := newRun(&trial).execute(ctx)
+	recorded, result, left, err := trial.execute(ctx)
 	for left == nil && (trial.fallBack(err) || trial.prepareFor(err)) {
-		recorded, result, left, err = newRun(&trial).execute(ctx)
+		recorded, result, left, err = trial.execute(ctx)
 	}
 	checked := err == nil
 	if wasCutShort(ctx, result, err) {

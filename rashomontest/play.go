@@ -23,6 +23,7 @@ import (
 //
 // In the simulation, Play runs the function for 10 seeds, and otherwise once. Each run has a process of its own, so the
 // function cannot pass results to the rest of the test. It must return within System.Duration, by default five minutes.
+// If a node accepts no write after the steps, the function may run again on a new cluster.
 // If the system names a Workload, that runs beside the steps. It must not have Faults.
 //
 // For example, this fails if a node that is cut off answers with stale data:

@@ -13,13 +13,17 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 const (
-	// spareKey is read to see whether a node serves. Each worker writes a key that begins with it.
-	spareKey = "rashomon"
 	// warmUpTries is how often a node is asked before the steps, unless it answers.
 	warmUpTries = 3
+	// warmUpWrites is how many writes it takes to show that a node accepts them beside the others, with some to spare.
+	warmUpWrites = 5
+	// warmUpValue differs from the values after the steps, which are odd.
+	warmUpValue = 2
 	// recoveryPause separates a worker's requests after the steps.
 	recoveryPause = 50 * time.Millisecond
 )
@@ -29,6 +33,7 @@ const (
 type load struct {
 	harness.Workload
 	beside     bool
+	ownWrites  drivers.OwnWrites
 	stepsEnded atomic.Bool
 
 	mu     sync.Mutex
@@ -50,10 +55,12 @@ func (l *load) note(key string, kind history.Kind) {
 	}
 }
 
+// used returns the keys of the steps, and whether the workers write after them.
 func (l *load) used() (keys []string, writes bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Clone(l.keys), l.writes
+	writes = l.ownWrites == drivers.WritesAroundSteps || l.ownWrites == drivers.WritesAfterSteps && l.writes
+	return slices.Clone(l.keys), writes
 }
 
 // read returns an operation that only reads the key, if the workload has one.
@@ -66,7 +73,7 @@ func (l *load) read(random *rand.Rand, key string) (history.Operation, bool) {
 
 func (l *load) hasRegisters() bool { return l.Name() == checker.Register.String() }
 
-func ownKey(worker harness.Worker) string { return fmt.Sprint(spareKey, ".", worker.Index) }
+func ownKey(worker harness.Worker) string { return fmt.Sprint(driverrun.OwnKey, ".", worker.Index) }
 
 // Generators implements harness.Workload.
 func (l *load) Generators(workers []harness.Worker) []harness.Generator {
@@ -76,24 +83,49 @@ func (l *load) Generators(workers []harness.Worker) []harness.Generator {
 	return harness.PerWorker(l.probes)(workers)
 }
 
-// probes reads until that is answered, and ends. After the steps, it goes on with reads, and with writes if the steps had any.
+// probes has the operations of a worker. The harness starts it before the steps, and again after them.
 func (l *load) probes(worker harness.Worker) harness.Generator {
-	var before, after int64 // the operations so far
+	before, after := l.beforeSteps(worker), l.afterSteps(worker)
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
-		read, canRead := l.read(worker.Rand, spareKey)
-		if !l.stepsEnded.Load() {
-			before++
-			return read, canRead && before <= warmUpTries && (turn.Previous == nil || !turn.Previous.Answered())
+		if l.stepsEnded.Load() {
+			return after(turn)
 		}
-		after++
-		if after > 1 {
+		return before(turn)
+	})
+}
+
+// beforeSteps reads until that is answered. If it also writes, it uses several keys, because a node may accept only some.
+func (l *load) beforeSteps(worker harness.Worker) harness.GeneratorFunc {
+	var reads, writes int
+	return func(turn *harness.Turn) (history.Operation, bool) {
+		answered := turn.Previous != nil && turn.Previous.Answered()
+		if writes == 0 && reads < warmUpTries && !answered {
+			reads++
+			return l.read(worker.Rand, driverrun.OwnKey)
+		}
+		key := ownKey(worker)
+		if writes > 0 {
+			key = fmt.Sprint(key, ".", writes)
+		}
+		writes++
+		write := history.Operation{Kind: history.Write, Key: key, Input: history.Ints(warmUpValue)}
+		return write, l.ownWrites == drivers.WritesAroundSteps && writes <= warmUpWrites
+	}
+}
+
+// afterSteps goes on with reads, and perhaps with writes in between.
+func (l *load) afterSteps(worker harness.Worker) harness.GeneratorFunc {
+	var issued int64
+	return func(turn *harness.Turn) (history.Operation, bool) {
+		issued++
+		if issued > 1 {
 			turn.At = max(turn.At, turn.Now+recoveryPause)
 		}
-		if _, writes := l.used(); writes && after%2 == 1 {
-			return history.Operation{Kind: history.Write, Key: ownKey(worker), Input: history.Ints(after)}, true
+		if _, writes := l.used(); writes && issued%2 == 1 {
+			return history.Operation{Kind: history.Write, Key: ownKey(worker), Input: history.Ints(issued)}, true
 		}
-		return read, canRead
-	})
+		return l.read(worker.Rand, driverrun.OwnKey)
+	}
 }
 
 // Final implements harness.Workload. One worker at each node reads each key of the steps.

@@ -84,8 +84,8 @@ func (s *Scenario) Replay([]history.Event) (harness.Nemesis, error) { return s, 
 func (s *Scenario) Idles() bool { return !s.Beside }
 
 // Load returns the source of the workers' operations in a new trial.
-func (s *Scenario) Load(workload harness.Workload) harness.Workload {
-	s.load = &load{Workload: workload, beside: s.Beside}
+func (s *Scenario) Load(workload harness.Workload, writes drivers.OwnWrites) harness.Workload {
+	s.load = &load{Workload: workload, beside: s.Beside, ownWrites: writes}
 	return s.load
 }
 

@@ -21,6 +21,12 @@ func IsFunctionOfScenario(o history.Operation) bool {
 	return ok && run.Purpose == Scenario
 }
 
+// OwnKey is the key that shows whether the nodes of a scenario serve. Further ones begin with it and a dot.
+const OwnKey = "rashomon"
+
+// IsOwnKey reports whether a key of a scenario's history is Rashomon's, and not one of the steps.
+func IsOwnKey(key string) bool { return key == OwnKey || strings.HasPrefix(key, OwnKey+".") }
+
 // The events of a scenario.
 const (
 	// StepEvent is a step that has ended. Its Detail is the file and line, and its Reason the call and the result. The

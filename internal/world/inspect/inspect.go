@@ -70,6 +70,13 @@ func NewSession(plan *Plan) *Session {
 	return &Session{plan: *plan}
 }
 
+// Reset forgets what the session has seen, for a trial that starts again.
+func (s *Session) Reset() {
+	if s != nil {
+		*s = Session{plan: s.plan}
+	}
+}
+
 // Carry returns a context that passes the session to the simulation, through the interfaces of package cluster.
 func Carry(ctx context.Context, s *Session) context.Context {
 	return context.WithValue(ctx, sessionKey{}, s)

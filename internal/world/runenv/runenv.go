@@ -20,6 +20,7 @@ type Env struct {
 	Settings map[string]string // the trial's settings
 	Logs     string            // the directory of the run's logs
 	Secrets  *secrets.Set      // to which the target adds those of its clients
+	Jobs     bool              // whether the claim makes an add the submission of a job, whose effect may come later
 	Waiting  func(error)       // receives the errors of Retrying; may be nil
 
 	mu     sync.Mutex

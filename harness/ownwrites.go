@@ -1,0 +1,135 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/claimed"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+)
+
+// A node has recovered only if it accepts writes again, unless it never did. Writes before the steps of a scenario would show
+// that, but the steps might notice them, as by counting keys. So a scenario first runs without them. If some node then accepts
+// no write, and more nodes of a fresh cluster do, it runs again with them. No failed assertion of the first run is overruled.
+
+// ownWrites is what earlier attempts at a scenario have found out about the writes of Rashomon's own keys.
+type ownWrites struct {
+	when drivers.OwnWrites
+	// untested says why this attempt cannot show whether the nodes accept writes again. It is then the last one.
+	untested string
+	// refusing are the nodes that accepted no write after the steps of the first attempt.
+	refusing []string
+}
+
+// warmUpWithWrites limits a warm-up that ends when the workers have made their writes.
+const warmUpWithWrites = 10 * time.Second
+
+// execute runs the trial, and a scenario again if the run calls for other writes.
+func (t *Trial) execute(ctx context.Context) (_ *history.Run, _ checker.Result, left, err error) {
+	foreign, _ := os.ReadDir(t.Dir) // An error will also keep the run from starting.
+	for {
+		planned, r := *t, newRun(t)
+		recorded, result, left, err := r.execute(ctx)
+		if err != nil || left != nil {
+			return recorded, result, left, err
+		}
+		next, again, left := planned.reviseOwnWrites(ctx, r.writable, recorded, result)
+		if !again || left != nil {
+			return recorded, result, left, nil
+		}
+		*t = planned
+		t.ownWrites = next
+		if next.when == drivers.WritesAroundSteps {
+			t.Quiet = max(t.Quiet, warmUpWithWrites)
+		}
+		if err := t.discardAttempt(foreign); err != nil {
+			return &history.Run{Dir: t.Dir}, checker.Result{}, nil, fmt.Errorf("remove the files of the scenario's earlier run: %w", err)
+		}
+	}
+}
+
+// reviseOwnWrites returns the writes for another attempt, if one is needed. Left reports what could not be removed of a cluster.
+func (t *Trial) reviseOwnWrites(ctx context.Context, after *writable, run *history.Run, result checker.Result) (_ ownWrites, again bool, left error) {
+	is := func(name anomaly.Name) func(anomaly.Violation) bool {
+		return func(v anomaly.Violation) bool { return v.Anomaly == name }
+	}
+	unrecovered := xslices.Count(result.Violations, is(anomaly.NoRecovery))
+	if t.ownWrites.when == drivers.WritesAroundSteps {
+		disturbed := slices.ContainsFunc(result.Violations, is(anomaly.CheckFailed)) || driverrun.Counted(run, driverrun.Finished) == 0
+		if !disturbed || unrecovered > 0 {
+			return ownWrites{}, false, nil
+		}
+		t.tell("starting the scenario again, because the writes before its steps have made it fail")
+		return ownWrites{untested: fmt.Sprintf("whether %s would accept writes again, because the scenario fails if Rashomon writes before its steps",
+			strings.Join(t.ownWrites.refusing, " and "))}, true, nil
+	}
+	if after == nil || len(after.refusing) == 0 {
+		return ownWrites{}, false, nil
+	}
+	onlyRefusals := after.accepting == 0 && unrecovered > 0 && unrecovered == len(result.Violations)
+	if result.AsClaimed != checker.AsClaimed && !onlyRefusals {
+		return ownWrites{}, false, nil
+	}
+	t.tell("%s accepted no write after the steps; trying writes on a fresh cluster …", strings.Join(after.refusing, " and "))
+	fresh, left := t.tryWritesAtStart(ctx)
+	switch {
+	case fresh == nil:
+	case onlyRefusals && fresh.accepting == 0:
+		t.tell("starting the scenario again, because the system refuses writes to the keys %s.*", driverrun.OwnKey)
+		untested := fmt.Sprintf("whether the nodes accept writes after the steps, because they refuse the keys %s.*", driverrun.OwnKey)
+		return ownWrites{when: drivers.NoWrites, untested: untested}, true, left
+	case !onlyRefusals && fresh.accepting > after.accepting:
+		t.tell("starting the scenario again, with writes before its steps")
+		return ownWrites{when: drivers.WritesAroundSteps, refusing: after.refusing}, true, left
+	}
+	return ownWrites{}, false, left
+}
+
+// tryWritesAtStart returns which nodes of a fresh cluster accept writes, or nil if it does not start.
+func (t Trial) tryWritesAtStart(ctx context.Context) (fresh *writable, left error) {
+	dir, err := claimed.Temp("", "rashomon-look-")
+	if err == nil {
+		defer dir.Remove()
+		t.Dir = dir.Path
+		err = t.makeDir()
+	}
+	if err == nil {
+		quiet := t
+		quiet.Progress, quiet.inspection = io.Discard, nil
+		r := newRun(&quiet)
+		left, err = r.visit(ctx, func(ctx context.Context) error {
+			fresh = r.tryWrites(ctx, r.members.Serving())
+			return nil
+		})
+	}
+	if err != nil {
+		t.tell("%v", err)
+		return nil, left
+	}
+	return fresh, left
+}
+
+// discardAttempt removes all that a run has added to its directory.
+func (t *Trial) discardAttempt(foreign []os.DirEntry) error {
+	t.inspection.Reset()
+	t.clearLogs()
+	entries, err := os.ReadDir(t.Dir)
+	for _, entry := range entries {
+		if !slices.ContainsFunc(foreign, func(other os.DirEntry) bool { return other.Name() == entry.Name() }) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(t.Dir, entry.Name())))
+		}
+	}
+	return err
+}

@@ -1,0 +1,83 @@
+package harness
+
+import (
+	"context"
+	"time"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+)
+
+const (
+	// writePatience is how long a node may go on refusing writes before that is worth a closer look.
+	writePatience = 2 * time.Second
+	writePause    = 100 * time.Millisecond
+)
+
+// writable says which serving nodes accept a write of one of Rashomon's own keys.
+type writable struct {
+	accepting int
+	refusing  []cluster.Node
+}
+
+// tryWritesAfterSteps sets r.writable in the first attempt at a scenario that has had faults, and whose workers were idle.
+func (r *run) tryWritesAfterSteps(ctx context.Context) {
+	if r.ownWrites.untested != "" {
+		r.recorder.Event(history.Event{Type: history.Trouble, Reason: r.ownWrites.untested})
+		return
+	}
+	hasRegisters := r.idlesDuringSteps() && r.Workload.Name() == checker.Register.String()
+	hadFaults := r.load.Situation.LastHealed() > 0
+	if !hasRegisters || !hadFaults || r.isShared() || r.ownWrites.when != drivers.WritesAfterSteps {
+		return
+	}
+	unproven := xslices.Filter(r.members.Serving(), func(node cluster.Node) bool {
+		return !r.load.Ledger.Served(service.Scope{Node: node, Group: service.Updates}, r.healed)
+	})
+	r.writable = r.tryWrites(ctx, unproven)
+	if r.load.LeaderOnly && r.writable.accepting > 0 {
+		r.writable = nil
+	}
+}
+
+// tryWrites writes at some of the serving nodes, of which the others are known to accept writes. It tries again for a while,
+// unless exactly one node accepts them, as a primary does.
+func (r *run) tryWrites(ctx context.Context, nodes []cluster.Node) *writable {
+	for began := time.Now(); ; {
+		accepted := concurrently.Map(nodes, func(node cluster.Node) bool { return r.acceptsWrite(ctx, node) })
+		w := &writable{}
+		for i, node := range nodes {
+			if !accepted[i] {
+				w.refusing = append(w.refusing, node)
+			}
+		}
+		w.accepting, nodes = len(r.members.Serving())-len(w.refusing), w.refusing
+		if len(nodes) == 0 || w.accepting == 1 || time.Since(began) >= writePatience || !concurrently.Sleep(ctx, writePause) {
+			return w
+		}
+	}
+}
+
+// acceptsWrite writes a key that nothing reads, so the write stays out of the history. A client that panics has no writes.
+func (r *run) acceptsWrite(ctx context.Context, node cluster.Node) bool {
+	ctx, cancel := context.WithTimeout(ctx, max(r.Timeout, writePatience))
+	defer cancel()
+	own := &clients{trial: r.Trial, cluster: r.members, guard: r.newGuard()}
+	key := driverrun.OwnKey + "." + node
+	_, err := guard.Call(ctx, own.guard, "a client's write", func(ctx context.Context) (history.Value, error) {
+		session, err := own.session(ctx, node, false)
+		if err != nil {
+			return history.Value{}, err
+		}
+		defer session.Close()
+		return session.Invoke(ctx, history.Operation{Kind: history.Write, Key: key, Input: history.Ints(1)})
+	})
+	return err == nil
+}
