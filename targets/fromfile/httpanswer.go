@@ -32,6 +32,9 @@ const statusHint = "; to accept this reply, test .Status in the answer"
 // missingKeyHint follows an error reply to the readiness check, which reads a key that does not exist.
 const missingKeyHint = `; if this means that the key does not exist, begin the answer with {{if and (eq .Status %d) (contains "THE MESSAGE" .Reply)}}ok, or set ready: write`
 
+// acceptedHint follows the status 202 for an add that is not known to be a job.
+const acceptedHint = `; if this accepts a job that is done later, claim "at least once" or "exactly once"`
+
 // answerTo returns the step's answer to a reply, or else the default one. The hint belongs after a resulting error.
 func (s *step) answerTo(received *reply) (said, hint string, err error) {
 	r := *received
@@ -46,6 +49,12 @@ func (s *step) answerTo(received *reply) (said, hint string, err error) {
 		return said, "", nil
 	case outcome == "ok" && !s.seesStatus && (r.operation() == "" || s.quotes(r)):
 		hint = statusHint
+	}
+	if r.Status == http.StatusAccepted && r.operation() == history.Add {
+		if r.jobs {
+			return "ok", "", nil
+		}
+		hint = acceptedHint
 	}
 	readsMissingKey := r.Key == readyKey && slices.Contains(mayFindNothing, r.operation())
 	if readsMissingKey && (r.Status == http.StatusBadRequest || r.Status == http.StatusInternalServerError) {

@@ -14,6 +14,7 @@ import (
 // A session is what the clients and steps of one cluster share.
 type session struct {
 	settings map[string]string
+	jobs     bool // see runenv.Env
 	logs     clientLogs
 	secrets  *secrets.Set    // nil outside a run
 	programs *programs       // of the workload's clients
@@ -33,6 +34,7 @@ func (s *system) sessionOf(c cluster.Cluster) *session {
 	return runenv.Keep(env, s, func() *session {
 		created := s.newSession(c, env.Settings, newClientLogs(env.Logs))
 		created.secrets = env.Secrets
+		created.jobs = env.Jobs
 		s.learnSecrets(env.Secrets, created.settings)
 		env.Secrets.Learn(strings.Join(created.programs.command, " "))
 		return created

@@ -123,6 +123,7 @@ type reply struct {
 	null     bool   // Redis has replied with nil
 	unframed bool   // the body ended with the connection, so it may be incomplete
 
+	jobs          bool // an add submits a job
 	answered      bool // the step's own answer applied, not the default
 	leadsToResult bool // the status is 302 or 303, and the location is on the same server
 }
@@ -315,6 +316,7 @@ func (a *asker) exchange(ctx context.Context, s *step, r *reply) (words []string
 	case s.isCommand():
 		err = a.run(ctx, s, r, &stderrSink{log: a.session.logs.stderr, source: s.key + " on " + q.Node})
 	default:
+		r.jobs = a.session.jobs
 		err = a.askHTTP(ctx, address, s, r)
 		if !r.succeeded() { // Errors quote the start of the body, which may end within a secret.
 			r.body = a.session.secrets.Mask(r.body)
