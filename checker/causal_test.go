@@ -19,7 +19,7 @@ func TestCausalRegisters(t *testing.T) {
 	)
 	checkCases(t, guaranteeing(history.Causal), map[string]verdictCase{
 		"a link without its post": {Register, chain + "p1 n2 read post [7,8] ok", nil, NotAsClaimed, notOrder},
-		"another process is late": {Register, chain + "p2 n3 read post [7,8] ok", nil, AsClaimed, "not: not checked"},
+		"another process is late": {Register, chain + "p1 n2 read post -> 1 [7,8] ok; p2 n3 read post [7,8] ok", nil, AsClaimed, "not: not checked"},
 		"through a third process": {Register, relayed + "p2 n3 read post [9,10] ok", nil, NotAsClaimed, notOrder},
 		"through a swap":          {Register, chain + "p1 n2 cas link 2 3 [7,8] ok; p2 n3 read link -> 3 [9,10] ok; p2 n3 read post [11,12] ok", nil, NotAsClaimed, notOrder},
 		"a delete":                {Register, "p0 n1 write post 1 [0,0.5] ok;" + strings.Replace(chain, "write post 1", "delete post", 1) + "p1 n2 read post -> 1 [7,8] ok", nil, NotAsClaimed, notOrder},

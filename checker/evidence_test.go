@@ -67,7 +67,7 @@ func exerciseOf(form string) (exercise, bool) {
 		"at least once within 1m":       {Set, adds + "p2 n2 read-all s -> {1 1|} 2 [191,192] ok", reads},
 		"exactly once":                  {Set, adds + "p2 n2 read-all s -> {1|1 1} 2 [191,192] ok", reads},
 		"exactly once within 1m":        {Set, adds + "p2 n2 read-all s -> {1|1 1} 2 [191,192] ok", reads},
-		"lock lease of 2s":              {Lock, "p1 n1 acquire l [1,1.1] ok; p2 n2 acquire l {[3.1,3.2]|[2,2.1]} ok; p1 n1 release l [5,6] fail", ofKind(history.Acquire)},
+		"lock lease of 2s":              {Lock, "p1 n1 acquire l [1,1.1] ok; p3 n3 acquire l [1.5,1.6] fail; p2 n2 acquire l {[3.1,3.2]|[2,2.1]} ok; p1 n1 release l [5,6] fail", ofKind(history.Acquire)},
 		"loses at most 3s": {Set, adds + "partition n1 from 40 to 50; p1 n1 add s 3 [41,42] ok; p1 n1 read-all s -> {1|} 2 [91,92] ok",
 			func(o history.Operation) bool { return o.Kind == history.Add && o.Input.At(0) < 3 }},
 	}[form]

@@ -34,7 +34,7 @@ var guaranteeCases = []struct {
 	says          string // its sentence, or the first reason
 }{
 	{"linearizable", stale, Register, []string{"linearizable"}, []guarantees.Verdict{broken}, NotAsClaimed, 0, ""},
-	{"linearizable after all", twoWrites + "p2 n2 read x -> 2 [4,5] ok\n", Register, []string{"linearizable", "sequential"}, []guarantees.Verdict{holds, holds}, AsClaimed, 0, ""},
+	{"linearizable after all", twoWrites + "p2 n2 read x -> 2 [4,5] ok\n p2 n2 read x -> 2 [6,7] ok\n", Register, []string{"linearizable", "sequential"}, []guarantees.Verdict{holds, holds}, AsClaimed, 0, ""},
 
 	{"sequential, and stale", stale, Register, []string{"sequential"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
 	{"not sequential", back, Register, []string{"sequential"}, []guarantees.Verdict{broken}, NotAsClaimed, 4,
@@ -42,7 +42,7 @@ var guaranteeCases = []struct {
 	{"not sequential over two keys", "p1 n1 write x 1 [0,1] ok\n p1 n1 read y [2,3] ok\n p2 n2 write y 1 [0,1] ok\n p2 n2 read x [2,3] ok\n", Register,
 		[]string{"sequential", "monotonic writes"}, []guarantees.Verdict{broken, isUnknown}, NotAsClaimed, 4, "p1 found no y"},
 	{"at the moment when its write was over", "p1 n1 write x 1 [0,1] ok\n p1 n1 read x [1,2] ok\n", Register, []string{"linearizable", "sequential"}, []guarantees.Verdict{holds, broken}, NotAsClaimed, 2, "p1 wrote x = 1 via n1 at 1.000 s and p1 found no x"},
-	{"processes of large numbers", "p1 n1 write x 1 [0,1] ok\n p4294967297 n1 read x [2,3] ok\n", Register, []string{"sequential", "read your writes"}, []guarantees.Verdict{holds, isUnknown}, Undecided, 0, "no process"},
+	{"processes of large numbers", "p1 n1 write x 1 [0,1] ok\n p4294967297 n1 read x [2,3] ok\n", Register, []string{"sequential", "read your writes"}, []guarantees.Verdict{isUnknown, isUnknown}, Undecided, 0, "no process"},
 	{"written twice", stale + "p4 n1 write x 1 [0,9] ok\n", Register, []string{"sequential", "monotonic reads", "stale by at most 4s"}, []guarantees.Verdict{holds, holds, holds}, AsClaimed, 0, ""},
 
 	{"monotonic reads, and stale", stale, Register, []string{"monotonic reads"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},

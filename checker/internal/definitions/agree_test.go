@@ -82,6 +82,10 @@ func (s sample) mayBreak(text string) bool {
 		if g.Name == history.LinearizableWrites {
 			return updates(o) && o.Kind == history.CompareAndSet
 		}
+		inSession := s.where(func(other operation) bool { return other.Process == o.Process && acknowledged(other) })
+		if g.Name == history.Sequential && len(inSession.operations) < 2 {
+			return false
+		}
 		return o.Kind == history.Read && acknowledged(o) && len(earlier.operations) > g.Versions
 	})
 }

@@ -23,7 +23,7 @@ func (j *judge) Causal(ctx context.Context, g guarantee.Guarantee) (f Finding) {
 	if j.noSessions() != "" {
 		return Finding{Undecided: j.noSessions()}
 	}
-	f = j.withObservers(f)
+	f = j.withSessions(f)
 	if j.Ordered.Clean() && j.apart {
 		return f
 	}

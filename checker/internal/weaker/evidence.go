@@ -41,6 +41,25 @@ func (j *judge) withObservers(f Finding) Finding {
 	return f
 }
 
+// withSessions is like withObservers for a guarantee that ignores real time. A read that is the only operation of its process
+// can be put anywhere in an order, so it cannot break that.
+func (j *judge) withSessions(f Finding) Finding {
+	operations := map[int]int{}
+	for o := range j.Run.History.Each() {
+		if o.Outcome != history.Fail || o.Answered() {
+			operations[o.Process]++
+		}
+	}
+	for o := range j.Run.History.Each() {
+		meaning := j.Run.Manifest.Kinds.OfOperation(o)
+		if o.Answered() && (meaning.Compares || meaning.Observes() && operations[o.Process] > 1) {
+			return j.withObservers(f)
+		}
+	}
+	f.count(0, "no process had a read and another operation")
+	return f
+}
+
 // countStale adds the evidence to the finding of a staleness bound, or of linearizable writes.
 func (j *judge) countStale(f *Finding, g guarantee.Guarantee) {
 	switch {

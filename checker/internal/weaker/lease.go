@@ -18,8 +18,12 @@ func (j *judge) Lease(_ context.Context, g guarantee.Guarantee) (f Finding) {
 	f.Broken = slices.ContainsFunc(j.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.HeldTwice && !j.Policy.AllowsViolation(v) })
 	f.doubt(j.Ordered.Undecided)
 	valid, outstayed := locks.CountHolds(j.Run)
-	f.count(valid, "no lock was granted with some of its lease left")
-	f.Needed = true
+	if valid == 0 {
+		f.Unexercised, f.Needed = "no lock was granted with some of its lease left", true
+	} else {
+		f.count(locks.CountContested(j.Run), "no client asked for a lock while another held it; add clients or raise the rate")
+	}
+	f.Warning = locks.OutlivedLease(j.Run)
 	if outstayed == 0 {
 		f.Caveat = counts.Caveat{Text: "no lock was released after its lease", Feature: g.Text}
 	}

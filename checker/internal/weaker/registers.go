@@ -260,7 +260,11 @@ func (j *judge) Sequential(ctx context.Context, g guarantee.Guarantee) (f Findin
 	if j.noSessions() != "" {
 		return Finding{Undecided: j.noSessions()}
 	}
-	f = j.withObservers(f)
+	if j.Model == "versioned-register" { // Each write reports a version, which can contradict the order.
+		f = j.withObservers(f)
+	} else {
+		f = j.withSessions(f)
+	}
 	if j.Ordered.Clean() && j.apart { // each key, and so all of them, in an order that is each process's as well
 		return f
 	}

@@ -73,6 +73,9 @@ func Check(ctx context.Context, t Trial) []Finding {
 		if f.Broken {
 			f.Evidence, f.Detail = 0, ""
 		}
+		if f.Holds() && driverrun.IsScenario(t.Run.Manifest) {
+			f = j.testedBySteps(ctx, g, f)
+		}
 		return f
 	})
 }

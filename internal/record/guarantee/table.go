@@ -34,6 +34,8 @@ type Rules struct {
 	StaleSnapshots bool
 	// Timeless means that the guarantee says nothing about real time.
 	Timeless bool
+	// PerSession means that it constrains what one process observes by the other operations of that process.
+	PerSession bool
 	// AnyValue means that the guarantee can hold even if reads return data that nobody wrote.
 	AnyValue bool
 
@@ -158,7 +160,7 @@ type row[F any] struct {
 // table returns a row for each guarantee. docs/reference/guarantees.md says what they mean.
 func table[F any]() []row[F] {
 	session := func(name string) row[F] {
-		return row[F]{Rules{Name: name, Bare: true, Timeless: true, Workloads: readable}, Checks[F].Session}
+		return row[F]{Rules{Name: name, Bare: true, Timeless: true, PerSession: true, Workloads: readable}, Checks[F].Session}
 	}
 	level := func(name string, timeless bool) row[F] {
 		return row[F]{Rules{Name: name, Bare: true, Allows: Unrefuted, Timeless: timeless, Workloads: transactions}, Checks[F].Isolation}
@@ -172,7 +174,7 @@ func table[F any]() []row[F] {
 	const timeless, inRealTime = true, false
 	return []row[F]{
 		{Rules{Name: "linearizable", Bare: true, Allows: Nothing}, Checks[F].Linearizable},
-		{Rules{Name: "sequential", Bare: true, Timeless: true, Workloads: registers}, Checks[F].Sequential},
+		{Rules{Name: "sequential", Bare: true, Timeless: true, PerSession: true, Workloads: registers}, Checks[F].Sequential},
 		{Rules{Name: "linearizable writes", Bare: true, Workloads: registers}, Checks[F].Staleness},
 		session("monotonic reads"),
 		session("read your writes"),
@@ -230,7 +232,7 @@ func table[F any]() []row[F] {
 		level("read committed", timeless),
 		level("monotonic atomic view", timeless),
 		level("read atomic", timeless),
-		{Rules{Name: "causal", Bare: true, Allows: Unrefuted, Timeless: true, Workloads: ordered}, Checks[F].Causal},
+		{Rules{Name: "causal", Bare: true, Allows: Unrefuted, Timeless: true, PerSession: true, Workloads: ordered}, Checks[F].Causal},
 		level("snapshot isolation", timeless),
 		level("strong session snapshot isolation", timeless),
 		level("strong snapshot isolation", inRealTime),
