@@ -2,7 +2,9 @@ package verdicts
 
 import (
 	"context"
+	"errors"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -23,6 +25,12 @@ type service struct {
 	overlap time.Duration
 	unled   bool // n2 never leads
 	shards  bool // n3 leads another shard throughout
+	// While n1 is deposed, its status hangs for that long in every other second, or fails at once.
+	hangs time.Duration
+	fails bool
+	// After that long, n1 leads again instead of n2. With errorForNo, a follower's status is an error.
+	returns    time.Duration
+	errorForNo bool
 	// The jobs of the fault's first second take delay, and are repeated after repeat if that is set.
 	delay, repeat time.Duration
 	// A lock expires after lease. With anyRelease, a release does not compare the owner.
@@ -53,6 +61,15 @@ var serviceCells = map[string]serviceCell{
 	"no successor":            {service{unled: true}, "set", "one leader", "", fail, "no node said that it led"},
 	"only a deposed leader":   {service{unled: true, overlap: 20 * time.Second}, "none", "one leader within 30s", "", fail, "no node said that it led"},
 	"no successor, unclaimed": {service{unled: true}, "none", "", "", fail, "no recovery"},
+	"no fault, no change":     {service{unled: true, overlap: forever}, "none", "one leader", "none", pass, "not checked (one leader)"},
+
+	"overlap, status fails":      {service{overlap: 7 * time.Second, fails: true}, "none", "one leader within 5s", "", undecided, "may both have led"},
+	"overlap, status hangs":      {service{overlap: 8 * time.Second, hangs: 1500 * time.Millisecond}, "none", "one leader within 5s", "", undecided, "may both have led"},
+	"short overlap, fails":       {service{overlap: 3 * time.Second, fails: true}, "none", "one leader within 5s", "", pass, "kept is 2."},
+	"handover, status hangs":     {service{hangs: time.Minute}, "none", "one leader", "", pass, "kept is 0.000 s"},
+	"return, no is an error":     {service{returns: 8 * time.Second, errorForNo: true}, "none", "one leader within 5s", "", pass, "kept is 0.000 s"},
+	"return, status was slow":    {service{returns: 8 * time.Second, hangs: 1500 * time.Millisecond}, "none", "one leader within 5s", "", pass, "kept is 0."},
+	"return, after being killed": {service{returns: 8 * time.Second, hangs: time.Minute}, "none", "one leader within 1s", "kill:n1:for=4s", pass, "kept is 0."},
 
 	"prompt":             {service{}, "set", "exactly once", "", pass, "no violations"},
 	"late":               {service{delay: time.Minute}, "set", "at least once", "", pass, "no violations"},
@@ -69,6 +86,7 @@ var serviceCells = map[string]serviceCell{
 	"lease":               {service{lease: time.Second}, "lock", "lock lease of 1s", "", pass, "no violations"},
 	"lease not declared":  {service{lease: time.Second}, "lock", "", "", fail, "claim its lease"},
 	"lease is shorter":    {service{lease: time.Second}, "lock", "lock lease of 3s", "", fail, "held twice"},
+	"lease is longer":     {service{lease: time.Hour}, "lock", "lock lease of 1s", "", pass, "Check that locks expire"},
 	"late release":        {service{lease: time.Second, anyRelease: true}, "lock", "lock lease of 1s", "", fail, "held twice"},
 	"late release, later": {service{lease: 7 * time.Second, anyRelease: true}, "lock", "lock lease of 7s", "", fail, "held twice"},
 }
@@ -76,13 +94,9 @@ var serviceCells = map[string]serviceCell{
 func TestServices(t *testing.T) {
 	for name, c := range serviceCells {
 		t.Run(name, func(t *testing.T) {
-			run, result, err := harness.Run(t.Context(), c.trial(t))
-			if err != nil {
-				t.Fatal(err)
-			}
-			text := strings.Join(strings.Fields(harness.Summary(run, result)), " ")
-			if result.AsClaimed != c.want || !strings.Contains(text, c.says) {
-				t.Errorf("got %s, want %s with %q: %s", result.AsClaimed, c.want, c.says, text)
+			result, text := wantVerdict(t, c.trial(t), c.want, c.says)
+			if c.lease < time.Hour && strings.Contains(text, "Check that locks expire") {
+				t.Errorf("the result doubts that locks expire: %s", text)
 			}
 			if c.workload == "set" && c.guarantee != "converges" && (result.LostCommits.Certain > 0 || strings.Contains(text, "lost commit")) {
 				t.Errorf("the result blames the store: %s", text)
@@ -91,8 +105,25 @@ func TestServices(t *testing.T) {
 	}
 }
 
+// wantVerdict runs a trial, whose summary must contain a phrase. It returns the result and the summary.
+func wantVerdict(t *testing.T, trial harness.Trial, want checker.Conformance, says string) (checker.Result, string) {
+	t.Helper()
+	run, result, err := harness.Run(t.Context(), trial)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := strings.Join(strings.Fields(harness.Summary(run, result)), " ")
+	if result.AsClaimed != want || !strings.Contains(text, says) {
+		t.Errorf("got %s, want %s with %q: %s", result.AsClaimed, want, says, text)
+	}
+	return result, text
+}
+
 func (c serviceCell) trial(t *testing.T) harness.Trial {
-	s := &runningService{service: c.service, locks: map[string]grant{}}
+	return c.trialOf(t, &runningService{service: c.service, locks: map[string]grant{}})
+}
+
+func (c serviceCell) trialOf(t *testing.T, s *runningService) harness.Trial {
 	workload, err := workloads.ByName(c.workload)
 	if err != nil {
 		t.Fatal(err)
@@ -167,18 +198,43 @@ type grant struct {
 	expires time.Time
 }
 
-func (s *runningService) leaderships(context.Context, cluster.Cluster) (claims []harness.Leadership, _ error) {
+var errNoStatus = errors.New("no status")
+
+// leaderships is the leader query. If it is for n1 alone, it may fail.
+func (s *runningService) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.Leadership, error) {
+	since, asked := time.Since(s.fault)-time.Second, c.Nodes()
+	deposed := since >= 0 && !s.hasReturned(since)
+	if deposed && slices.Equal(asked, []string{nodes[n1]}) {
+		troubled := since/time.Second%2 == 1
+		if troubled && s.fails {
+			return nil, errNoStatus
+		}
+		if troubled || s.hangs > 2*time.Second {
+			if err := sleep(ctx, s.hangs); err != nil {
+				return nil, err
+			}
+		}
+	}
+	claims := filter(s.claims(), func(claim harness.Leadership) bool { return slices.Contains(asked, claim.Node) })
+	return claims, errorIf(s.errorForNo && len(claims) == 0, errNoStatus)
+}
+
+func (s *runningService) hasReturned(since time.Duration) bool {
+	return s.returns > 0 && since >= s.returns
+}
+
+func (s *runningService) claims() (claims []harness.Leadership) {
 	since := time.Since(s.fault) - time.Second
-	if since < s.overlap {
+	if since < s.overlap || s.hasReturned(since) {
 		claims = append(claims, harness.Leadership{Node: nodes[n1]})
 	}
-	if since >= 0 && !s.unled {
+	if since >= 0 && !s.unled && !s.hasReturned(since) {
 		claims = append(claims, harness.Leadership{Node: nodes[n2]})
 	}
 	if s.shards {
 		claims = append(claims, harness.Leadership{Node: nodes[n3], Shard: "other"})
 	}
-	return claims, nil
+	return claims
 }
 
 type serviceClient struct{ *runningService }
