@@ -192,10 +192,9 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		}
 		notes = provenance(name, made, result)
 	}
-	var corrected string
+	var corrections []summary.Row
 	if run.Dir != "" && !claim.given() {
-		corrected = correction(run.Dir, result)
-		if err := saveChecked(run, result); err != nil {
+		if corrections, err = replaceResult(run, &result); err != nil {
 			return judged, brief, err
 		}
 	}
@@ -203,9 +202,9 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 	if claim.given() { // The directory has the result for another claim.
 		brief.Path, brief.Next = summary.Row{}, summary.Row{}
 	}
-	if corrected != "" {
-		brief.Rows = slices.Insert(brief.Rows, 0, summary.Row{Label: correctedLabel, Text: corrected})
-		oneline.Fprintf(details(command), "%s: %s\n\n", name, corrected)
+	brief.Rows = slices.Concat(corrections, brief.Rows)
+	for _, row := range corrections {
+		oneline.Fprintf(details(command), "%s: %s\n\n", name, row.Text)
 	}
 	label := "read"
 	for _, note := range notes {

@@ -15,6 +15,21 @@ import (
 
 const correctedLabel = "corrected"
 
+// replaceResult stores a run's new result, and returns rows that say what has changed.
+func replaceResult(run *history.Run, result *checker.Result) (rows []summary.Row, err error) {
+	if verdict := correction(run.Dir, *result); verdict != "" {
+		rows = append(rows, summary.Row{Label: correctedLabel, Text: verdict})
+	}
+	changed, err := reconcile(run.Dir, result)
+	if err != nil {
+		return nil, err
+	}
+	if changed != "" {
+		rows = append(rows, summary.Row{Label: figuresLabel, Text: changed})
+	}
+	return rows, saveChecked(run, *result)
+}
+
 // correction says how a result changes the verdict that is stored in dir. It returns "" if the verdict
 // stays, or if there is none that can be read.
 func correction(dir string, result checker.Result) string {
@@ -29,18 +44,26 @@ func correction(dir string, result checker.Result) string {
 	return fmt.Sprintf("the stored verdict changed from %s to %s; %s was rewritten", before, now, history.ResultFile)
 }
 
-// withCorrections returns the rows of a summary of several runs, after one that names those whose stored verdict changed.
+// withCorrections returns the rows of a summary of several runs, after those that name the runs whose stored result changed.
 func withCorrections(rows []summary.Row, paths []string, briefs []summary.Summary) []summary.Row {
-	isCorrection := func(row summary.Row) bool { return row.Label == correctedLabel }
-	var changed []string
+	var verdicts, corrected []string
 	for i, brief := range briefs {
-		if slices.ContainsFunc(brief.Rows, isCorrection) {
-			changed = append(changed, fmt.Sprintf("%s (now %s)", paths[i], brief.Verdict))
+		for _, row := range brief.Rows {
+			switch row.Label {
+			case correctedLabel:
+				verdicts = append(verdicts, fmt.Sprintf("%s (now %s)", paths[i], brief.Verdict))
+			case figuresLabel:
+				corrected = append(corrected, paths[i])
+			}
 		}
 	}
-	if len(changed) == 0 {
-		return rows
+	var all []summary.Row
+	if len(verdicts) > 0 {
+		all = append(all, summary.Row{Label: correctedLabel, Text: plural.Count(len(verdicts), "stored verdict") + " changed: " + strings.Join(verdicts, ", ")})
 	}
-	all := summary.Row{Label: correctedLabel, Text: plural.Count(len(changed), "stored verdict") + " changed: " + strings.Join(changed, ", ")}
-	return append([]summary.Row{all}, slices.DeleteFunc(slices.Clone(rows), isCorrection)...)
+	if len(corrected) > 0 {
+		all = append(all, summary.Row{Label: figuresLabel, Text: "corrected in " + strings.Join(corrected, ", ") + "; -v names them"})
+	}
+	isOfOneRun := func(row summary.Row) bool { return row.Label == correctedLabel || row.Label == figuresLabel }
+	return append(all, slices.DeleteFunc(slices.Clone(rows), isOfOneRun)...)
 }

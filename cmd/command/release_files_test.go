@@ -31,8 +31,8 @@ import (
 // Do not edit or regenerate them.
 const releases = "testdata/releases"
 
-func TestReleasedRunsKeepTheirVerdictsAndMetrics(t *testing.T) {
-	var results []string
+// releasedResults returns the result files of all sample runs.
+func releasedResults(t *testing.T) (results []string) {
 	for _, depth := range []string{"*/*/", "*/*/*/", "*/*/*/*/"} { // comparisons and campaigns contain runs
 		found, _ := fs.Glob(os.DirFS(releases), depth+history.ResultFile)
 		results = append(results, found...)
@@ -40,7 +40,11 @@ func TestReleasedRunsKeepTheirVerdictsAndMetrics(t *testing.T) {
 	if len(results) < 21 {
 		t.Fatalf("found only %q", results)
 	}
-	for _, result := range results {
+	return results
+}
+
+func TestReleasedRunsKeepTheirVerdictsAndMetrics(t *testing.T) {
+	for _, result := range releasedResults(t) {
 		t.Run(filepath.Dir(result), func(t *testing.T) {
 			dir := copyOf(t, filepath.Dir(result))
 			if err := runreport.Write(dir); err != nil {
