@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/claimed"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
@@ -82,6 +80,9 @@ func (t *Trial) reviseOwnWrites(ctx context.Context, after *writable, run *histo
 	if result.AsClaimed != checker.AsClaimed && !onlyRefusals {
 		return ownWrites{}, false, nil
 	}
+	if accepting, known := t.recallAcceptingAtStart(); known && !onlyRefusals && accepting <= after.accepting {
+		return ownWrites{}, false, nil
+	}
 	t.tell("%s accepted no write after the steps; trying writes on a fresh cluster …", strings.Join(after.refusing, " and "))
 	fresh, left := t.tryWritesAtStart(ctx)
 	switch {
@@ -95,30 +96,6 @@ func (t *Trial) reviseOwnWrites(ctx context.Context, after *writable, run *histo
 		return ownWrites{when: drivers.WritesAroundSteps, refusing: after.refusing}, true, left
 	}
 	return ownWrites{}, false, left
-}
-
-// tryWritesAtStart returns which nodes of a fresh cluster accept writes, or nil if it does not start.
-func (t Trial) tryWritesAtStart(ctx context.Context) (fresh *writable, left error) {
-	dir, err := claimed.Temp("", "rashomon-look-")
-	if err == nil {
-		defer dir.Remove()
-		t.Dir = dir.Path
-		err = t.makeDir()
-	}
-	if err == nil {
-		quiet := t
-		quiet.Progress, quiet.inspection = io.Discard, nil
-		r := newRun(&quiet)
-		left, err = r.visit(ctx, func(ctx context.Context) error {
-			fresh = r.tryWrites(ctx, r.members.Serving())
-			return nil
-		})
-	}
-	if err != nil {
-		t.tell("%v", err)
-		return nil, left
-	}
-	return fresh, left
 }
 
 // discardAttempt removes all that a run has added to its directory.

@@ -2,17 +2,25 @@ package harness
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"path/filepath"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/internal/base/claimed"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 const (
@@ -80,4 +88,49 @@ func (r *run) acceptsWrite(ctx context.Context, node cluster.Node) bool {
 		return session.Invoke(ctx, history.Operation{Kind: history.Write, Key: key, Input: history.Ints(1)})
 	})
 	return err == nil
+}
+
+// tryWritesAtStart returns which nodes of a fresh cluster accept writes, or nil if it does not start.
+func (t Trial) tryWritesAtStart(ctx context.Context) (fresh *writable, left error) {
+	dir, err := claimed.Temp("", "rashomon-look-")
+	if err == nil {
+		defer dir.Remove()
+		t.Dir = dir.Path
+		err = t.makeDir()
+	}
+	if err == nil {
+		quiet := t
+		quiet.Progress, quiet.inspection = io.Discard, nil
+		r := newRun(&quiet)
+		left, err = r.visit(ctx, func(ctx context.Context) error {
+			fresh = r.tryWrites(ctx, r.members.Serving())
+			return nil
+		})
+	}
+	if err != nil {
+		t.tell("cannot try writes on a fresh cluster: %v", err)
+		return nil, left
+	}
+	if path, ok := t.acceptingFile(); ok {
+		_ = textfile.Replace(path, fmt.Append(nil, fresh.accepting), 0o600) // Without it, the next seed tries again.
+	}
+	return fresh, left
+}
+
+// acceptingFile returns the file through which the seeds of one call in a test share how many nodes of a fresh cluster accept writes.
+func (t *Trial) acceptingFile() (path string, ok bool) {
+	call := caller.ArgsOf(t).Call
+	if call.Name == "" {
+		return "", false
+	}
+	dir, err := gobuild.SharedDir()
+	key := sha256.Sum256(fmt.Append(nil, call, t.World.Name(), t.Nodes, t.Settings))
+	return filepath.Join(dir, fmt.Sprintf("accepting-%.8x.json", key)), err == nil
+}
+
+// recallAcceptingAtStart returns what tryWritesAtStart has counted for an earlier seed.
+func (t *Trial) recallAcceptingAtStart() (accepting int, known bool) {
+	path, ok := t.acceptingFile()
+	known = ok && textfile.ReadJSON(path, &accepting) == nil
+	return accepting, known
 }

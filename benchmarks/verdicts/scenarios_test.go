@@ -164,6 +164,7 @@ var scenarioCells = map[string]struct {
 	"assertion fails once":      {afterFault(errReplica, "n3"), failOnce, "", fail, "a rare defect", 1},
 
 	"own write across nodes":  {acceptAll, acrossNodes, "read your writes", pass, "not checked (read your writes)", 1},
+	"no write at all":         {acceptAll, readAndFault, "read your writes", pass, "not checked (read your writes)", 1},
 	"own write at one node":   {acceptAll, atOneNode, "read your writes", pass, "sessions across nodes", 1},
 	"monotonic at one node":   {acceptAll, atOneNode, "monotonic reads", pass, "each node has its own (monotonic reads)", 1},
 	"causal across nodes":     {acceptAll, acrossNodes, "causal", pass, "not checked (causal)", 1},

@@ -11,13 +11,13 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
-// testedBySteps revises the finding of a guarantee that a scenario has kept. The few requests by which Rashomon sees whether
+// testedBySteps revises the finding of a guarantee that a scenario has not broken. The few requests by which Rashomon sees whether
 // the nodes serve may break a guarantee, but they do not test it.
-func (j *judge) testedBySteps(ctx context.Context, g guarantee.Guarantee, held Finding) Finding {
+func (j *judge) testedBySteps(ctx context.Context, g guarantee.Guarantee, whole Finding) Finding {
 	all := j.Run.History.Unpacked()
 	isOwn := func(o history.Operation) bool { return driverrun.IsOwnKey(o.Key) }
 	if g.WithoutClients || !slices.ContainsFunc(all.Operations, isOwn) { // A workload has run beside the steps.
-		return held
+		return whole
 	}
 	final := j.Run.PhaseBegins(history.Final)
 	if !g.PerSession || sessionGuarantees[g.Name]&ofWrites != 0 {
@@ -34,13 +34,13 @@ func (j *judge) testedBySteps(ctx context.Context, g guarantee.Guarantee, held F
 	default:
 		return Finding{Unexercised: "no step could have broken it"}
 	}
-	if f.Holds() {
-		held.Evidence = f.Evidence
+	if f.Holds() && whole.Holds() {
+		whole.Evidence = f.Evidence
 	}
 	if g.PerSession && usesSeveralNodes(&run) {
-		held.Caveat = counts.Caveat{Text: "sessions across nodes, because each node has its own", Feature: g.Text}
+		whole.Caveat = counts.Caveat{Text: "sessions across nodes, because each node has its own", Feature: g.Text}
 	}
-	return held
+	return whole
 }
 
 // usesSeveralNodes reports whether the operations before the final reads went to more than one node.

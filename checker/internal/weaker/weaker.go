@@ -73,7 +73,8 @@ func Check(ctx context.Context, t Trial) []Finding {
 		if f.Broken {
 			f.Evidence, f.Detail = 0, ""
 		}
-		if f.Holds() && driverrun.IsScenario(t.Run.Manifest) {
+		lacksSession := g.PerSession && f.IsUnexercised()
+		if driverrun.IsScenario(t.Run.Manifest) && (f.Holds() || lacksSession) {
 			f = j.testedBySteps(ctx, g, f)
 		}
 		return f
