@@ -9,7 +9,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/effects"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
@@ -39,14 +38,17 @@ func CheckClient(run *history.Run) ClientMistake {
 	nodes := run.Nodes()
 	var reads, updates, others, withoutAnyNode int
 	for o := range run.History.Each() {
-		if !o.Answered() || !down.covers(o.Server(), o) || kvop.IsLocal(o.Kind) {
+		if !o.Answered() || !down.covers(o.Server(), o) {
 			continue
 		}
-		class, known := serving.ClassOf(o, run.Manifest.Kinds)
+		request, sent := serving.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
+		// A client may hand out IDs from a block that it has reserved, and may know by itself who holds a lock.
+		needsNode := o.Kind != history.Generate && o.Kind != history.Acquire
 		switch {
-		case known && class == serving.Reads, o.Kind == serving.ModelRead:
+		case !sent:
+		case request.Class == serving.Reads:
 			reads++
-		case known && o.Kind != history.Generate: // a client may hand out IDs from a block that it has reserved
+		case request.Class == serving.Updates && request.Acknowledged() && needsNode:
 			updates++
 			if !slices.ContainsFunc(nodes, func(node string) bool { return !down.covers(node, o) }) {
 				withoutAnyNode++

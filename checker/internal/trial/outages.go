@@ -119,7 +119,8 @@ func exampleError(run *history.Run, outage service.Outage) (clause string) {
 		if o.Error == "" || !outage.Contains(o.Invoke) || clause != "" && o.Complete >= outage.To-service.Noticeable || outage.Key != "" && o.Key != outage.Key {
 			continue
 		}
-		if class, ok := service.ClassOf(o, run.Manifest.Kinds); ok && class == outage.Class {
+		request, sent := serving.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
+		if class, measured := request.Measured(); sent && measured && class == outage.Class {
 			clause = "; example error: " + sentence.OneLine(o.Error)
 		}
 	}

@@ -23,10 +23,10 @@ type failingKeys struct {
 	tracker *service.Keys
 }
 
-func (k *failingKeys) observe(o *history.Operation, class serving.Class, interval time.Duration) {
+func (k *failingKeys) observe(o *history.Operation, request serving.Request, interval time.Duration) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.tracker.Observe(o, class, interval)
+	k.tracker.Observe(o, request, interval)
 }
 
 // ObservationInterval returns the time between two observations of a node's reads, or of its updates.

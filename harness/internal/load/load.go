@@ -104,7 +104,7 @@ type Load struct {
 // New returns a load with one worker for each of the sessions, which may be nil.
 func New(c Config, sessions []*Session) *Load {
 	l := &Load{Config: c, Ledger: service.NewLedger(c.LeaderOnly), Settling: settle.NewTracker(c.Kinds(), !c.LeaderOnly)}
-	l.keys.tracker, l.slots = service.NewKeys(c.Kinds()), len(l.Serving())
+	l.keys.tracker, l.slots = service.NewKeys(), len(l.Serving())
 	if c.TCPBackoff {
 		l.Situation.backoff = backoff.NewTracker(c.Members.Cluster.Nodes())
 	}

@@ -34,10 +34,14 @@ func (r *routes) of(node cluster.Node) *route {
 	return r.nodes[node]
 }
 
-func (r *routes) observe(o *history.Operation, class serving.Class, timeout time.Duration) {
+func (r *routes) observe(o *history.Operation, request serving.Request) {
+	class, measured := request.Measured()
+	if !measured {
+		return
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	node, reply := r.of(o.Node), serving.ReplyTo(o, timeout)
+	node, reply := r.of(request.Node), request.Reply
 	switch {
 	case class == serving.Reads && reply == serving.Answered:
 		node.read = max(node.read, o.Invoke)

@@ -11,9 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
-	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 const (
@@ -214,7 +212,8 @@ func (s *seat) complete(operation *history.Operation) {
 	}
 	s.calling.Store(false)
 	kinds := s.load.Kinds()
-	if operation.Answered() && !kvop.IsLocal(operation.Kind) || corrupt.Marked(operation) {
+	request, sent := serving.RequestOf(operation, kinds, s.load.Calibration.Timeout())
+	if sent && request.Reply == serving.Answered {
 		s.answered = operation.Invoke
 	}
 	s.load.Ledger.Observe(operation, kinds, s.load.Calibration.Timeout())
@@ -222,9 +221,9 @@ func (s *seat) complete(operation *history.Operation) {
 		s.load.LatestUpdates.Add(operation)
 	}
 	isWorker := s.host == nil // Observers must leave the keys of guests alone.
-	if class, counts := service.ClassOf(operation, kinds); counts && isWorker {
-		s.load.keys.observe(operation, class, s.load.ObservationInterval())
-		s.load.routes.observe(operation, class, s.load.Calibration.Timeout())
+	if sent && isWorker {
+		s.load.keys.observe(operation, request, s.load.ObservationInterval())
+		s.load.routes.observe(operation, request)
 	}
 	if s.load.Observe != nil && isWorker {
 		s.load.Observe(operation)

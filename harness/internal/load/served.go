@@ -7,7 +7,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // Homes returns the nodes that have workers.
@@ -38,7 +37,7 @@ func (l *Load) UpdatedSince(moment time.Duration) bool {
 
 // Updated implements harness.Stage.Updated.
 func (l *Load) Updated(within time.Duration) (nodes []cluster.Node) {
-	scopes := xslices.Filter(l.Ledger.Kinds(), func(s service.Scope) bool { return s.Group == service.Others && s.Kind != serving.ModelRead })
+	scopes := xslices.Filter(l.Ledger.Kinds(), func(s service.Scope) bool { return s.Group == service.Others })
 	if updates := (service.Scope{Group: service.Updates}); l.Ledger.Status(updates, 0).Issued {
 		scopes = []service.Scope{updates}
 	} else if len(scopes) == 0 {

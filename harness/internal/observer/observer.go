@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
@@ -79,8 +80,10 @@ type node struct {
 
 // noteRole takes note of what an operation shows about the node's role.
 func (n *node) noteRole(o *history.Operation) {
-	switch class, _ := service.ClassOf(o, nil); {
-	case class == serving.Reads:
+	request, sent := serving.RequestOf(o, kvop.Kinds, 0)
+	switch {
+	case !sent, request.Class == serving.Auxiliary:
+	case request.Class == serving.Reads:
 		n.failsReads = !o.Answered()
 	case o.Outcome == history.OK:
 		n.leads = true

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
@@ -21,8 +20,9 @@ type Answers struct {
 func AnswersOf(run *history.Run) Answers {
 	a := Answers{map[string][]request{}}
 	for o := range run.History.Each() {
-		if !kvop.IsLocal(o.Kind) && o.Kind != history.DriverRun {
-			a.byNode[o.Node] = append(a.byNode[o.Node], request{Span: Span{o.Invoke, o.Complete}, reply: serving.ReplyTo(o, 0)})
+		q, sent := serving.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
+		if sent && o.Kind != history.DriverRun {
+			a.byNode[q.Node] = append(a.byNode[q.Node], request{Span: Span{o.Invoke, o.Complete}, reply: q.Reply})
 		}
 	}
 	for _, requests := range a.byNode {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
@@ -49,7 +48,6 @@ func (l *latestAnswers) lastAnswers(class serving.Class, _ time.Duration) iter.S
 // Keys follows the keys that fail at nodes which serve other keys. The harness uses it during a trial, to choose what to
 // try again and how long to wait, and a Record uses it afterwards. It is not safe for concurrent use.
 type Keys struct {
-	kinds   history.Kinds
 	byKind  bool // whether it follows the kinds of operations instead
 	log     answerLog
 	latest  latestAnswers
@@ -61,41 +59,50 @@ type failingKey struct {
 	failed map[string]time.Duration // when it last did at each node, while that served other keys
 }
 
-// NewKeys returns a tracker for a running trial, whose workload has the given kinds of operations of its own.
-func NewKeys(kinds history.Kinds) *Keys {
-	k := newKeys(kinds, nil)
+// NewKeys returns a tracker for a running trial.
+func NewKeys() *Keys {
+	k := newKeys(nil)
 	k.log = &k.latest
 	return k
 }
 
-func newKeys(kinds history.Kinds, log answerLog) *Keys {
-	k := &Keys{kinds: kinds, log: log}
+func newKeys(log answerLog) *Keys {
+	k := &Keys{log: log}
 	for _, class := range serving.Classes {
 		k.latest[class], k.failing[class] = map[string]time.Duration{}, map[string]*failingKey{}
 	}
 	return k
 }
 
-// Observe adds a completed operation that ClassOf counts.
-func (k *Keys) Observe(o *history.Operation, class serving.Class, interval time.Duration) {
-	if o.Answered() {
-		k.latest[class][o.Node] = max(k.latest[class][o.Node], o.Complete)
+// Observe adds a completed operation, which is the given request.
+func (k *Keys) Observe(o *history.Operation, q serving.Request, interval time.Duration) {
+	class, measured := q.Measured()
+	if !measured {
+		return
 	}
-	k.observe(o, class, interval)
+	if q.Outcome == serving.Served {
+		k.latest[class][q.Node] = max(k.latest[class][q.Node], o.Complete)
+	}
+	k.observe(o, q, interval)
 }
 
 // observe returns the outage that the operation has ended, if any.
-func (k *Keys) observe(o *history.Operation, class serving.Class, interval time.Duration) (ended KeyOutage, ok bool) {
-	answered := o.Answered() || corrupt.Marked(o)
+func (k *Keys) observe(o *history.Operation, q serving.Request, interval time.Duration) (ended KeyOutage, ok bool) {
+	class, _ := q.Measured()
+	answered := q.Outcome == serving.Served
 	if answered && len(k.failing[class]) == 0 {
 		return ended, false
 	}
 	key := keyOf(o)
-	mayFailByDesign := o.Kind == history.Acquire || k.kinds.Of(o.Kind).Compares
+	mayFailByDesign := o.Kind == history.Acquire || q.Conditional
 	if k.byKind {
-		key, mayFailByDesign = string(o.Kind), mayRefuse(o.Kind) || mayFailByDesign && serving.IsRefused(o)
+		key = string(o.Kind)
+		mayFailByDesign = serving.MayRefuse(o.Kind) || mayFailByDesign && serving.IsRefused(o)
 	}
-	if key == "" || o.Kind == history.DriverRun || !answered && mayFailByDesign {
+	if key == "" || o.Kind == history.DriverRun {
+		return ended, false
+	}
+	if !answered && mayFailByDesign {
 		return ended, false
 	}
 

@@ -68,15 +68,29 @@ func (l *Ledger) Lapses(nodes []string, since time.Duration) (all []Lapse) {
 	return all
 }
 
+// lapse describes a scope. Updates that find nothing to do count as served if no other kind fails, because a workload
+// may end by draining a queue.
 func (l *Ledger) lapse(s Scope, since time.Duration) Lapse {
-	return Lapse{Scope: s, Status: l.find(s).status(since)}
+	e := l.find(s)
+	lapse := Lapse{Scope: s, Status: e.status(since)}
+	if e.idle >= max(since, 1) && !l.anyKindFails(s, since) {
+		lapse.State = Served
+	}
+	return lapse
+}
+
+func (l *Ledger) anyKindFails(group Scope, since time.Duration) bool {
+	return slices.ContainsFunc(l.kinds, func(kind Scope) bool {
+		kind.Node = group.Node
+		return kind.Group == group.Group && l.find(kind).status(since).State == NotServed
+	})
 }
 
 // groupLapse returns the reads of a node that serves only updates, or the reverse, unless a role explains that.
 func (l *Ledger) groupLapse(node string, since time.Duration) (Lapse, bool) {
 	for _, group := range []Group{Reads, Updates} {
 		lapse := l.lapse(Scope{node, group, ""}, since)
-		if lapse.State == Served || lapse.Declined || l.around(lapse.Scope).answered() <= since {
+		if lapse.State == Served || lapse.Declined || l.find(lapse.Scope).worked(l.around(lapse.Scope)) <= since {
 			continue
 		}
 		asked, reply := lapse.State == NotServed, lapse.Last.Reply

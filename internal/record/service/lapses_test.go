@@ -86,3 +86,45 @@ func TestWhatWasNotAskedIsNotObserved(t *testing.T) {
 		}
 	}
 }
+
+func TestLapsesOfAQueue(t *testing.T) {
+	enqueue := history.Operation{Kind: history.Enqueue, Outcome: history.OK}
+	taken := history.Operation{Kind: history.Dequeue, Outcome: history.OK, Output: history.Ints(1)}
+	empty := history.Operation{Kind: history.Dequeue, Outcome: history.OK}
+	failed := func(o history.Operation) history.Operation {
+		return history.Operation{Kind: o.Kind, Outcome: history.Info, Error: "500"}
+	}
+	type operations = []history.Operation
+	for name, c := range map[string]struct {
+		first, repeated operations // after the faults
+		want            []Scope
+	}{
+		"all is served":                 {nil, operations{enqueue, taken, empty}, nil},
+		"enqueues fail":                 {nil, operations{failed(enqueue), empty}, []Scope{{"", Updates, ""}, {"", Updates, history.Enqueue}}},
+		"enqueues fail after a dequeue": {operations{taken}, operations{failed(enqueue), empty}, []Scope{{"", Updates, history.Enqueue}}},
+		"dequeues fail":                 {nil, operations{enqueue, failed(taken)}, []Scope{{"", Updates, history.Dequeue}}},
+		"the queue is drained":          {operations{failed(taken)}, operations{empty}, nil},
+	} {
+		l, now := NewLedger(false), time.Duration(0)
+		send := func(all operations) {
+			for _, o := range all {
+				now += time.Millisecond
+				o.Node, o.Invoke, o.Complete = "n1", now, now+1
+				l.Observe(&o, nil, time.Second)
+			}
+		}
+		send(slices.Repeat(operations{enqueue, taken, empty}, 10))
+		l.EndWarmUp(nil)
+		healed := now + 1
+		send(slices.Concat(c.first, slices.Repeat(c.repeated, 10)))
+		var got []Scope
+		for _, lapse := range l.Lapses([]string{"n1"}, healed) {
+			if lapse.State == NotServed {
+				got = append(got, lapse.Scope)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got the lapses %v, want %v", name, got, c.want)
+		}
+	}
+}

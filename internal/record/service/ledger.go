@@ -7,16 +7,14 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // A Group is a set of requests that a node may serve without the others. Its value is a noun.
 type Group string
 
-// The groups. An operation that both reads and updates is an update.
+// The groups. The class of a request decides which of Reads, Updates and Others it is in.
 const (
 	Any     Group = "operation"
 	Reads   Group = "read"
@@ -82,20 +80,6 @@ type Ledger struct {
 	driven  bool // whether the requests are runs, which need not go to every node
 }
 
-// An entry describes the requests of one scope. Its times are those of invocations, and zero means never.
-type entry struct {
-	requests, answers, refusals int
-	served, declined            time.Duration
-	server                      string
-	failures                    []time.Duration // after served, sorted
-	last, refusal               Failure
-
-	// These compare the failures with the requests around them: the other group of the node, or the kind's own group.
-	aroundServed              time.Duration // at the last failure
-	aroundFailed, aroundAsked int           // their answers by the last failure, and by the last request
-	isolated                  int           // failures since served that were separated by such service
-}
-
 // NewLedger returns an empty ledger. If only the leader serves, no particular node has to.
 func NewLedger(leaderOnly bool) *Ledger {
 	return &Ledger{leaderOnly: leaderOnly, entries: map[Scope]*entry{}, roles: roles{peers: map[string]bool{}}}
@@ -119,7 +103,8 @@ func LedgerOf(run *history.Run, until time.Duration) *Ledger {
 
 // Observe adds a completed operation of a client that had the given timeout, or a run of a driver.
 func (l *Ledger) Observe(o *history.Operation, kinds history.Kinds, timeout time.Duration) {
-	if kvop.IsLocal(o.Kind) || kvop.IsUnsupported(o) {
+	request, sent := serving.RequestOf(o, kinds, timeout)
+	if !sent {
 		return
 	}
 	l.mu.Lock()
@@ -128,28 +113,42 @@ func (l *Ledger) Observe(o *history.Operation, kinds history.Kinds, timeout time
 		l.observeRun(run)
 		return
 	}
-	meaning, reply := kinds.OfOperation(o), serving.ReplyTo(o, timeout)
-	group, answered := groupOf(meaning), reply == serving.Answered
-	acknowledged := o.Outcome == history.OK || corrupt.Marked(o)
-	for _, node := range slices.Compact([]string{"", o.Node}) {
-		l.add(Scope{node, Any, ""}).note(o, reply, answered, &noRequests)
-		whole, kind := l.add(Scope{node, group, ""}), l.add(Scope{node, group, o.Kind})
-		around := l.around(Scope{node, group, o.Kind})
-		kind.aroundAsked = around.answers
-		declined := answered && !acknowledged || reply == serving.Refused && mayRefuse(o.Kind)
-		if declined || o.Kind == history.Acquire && !acknowledged {
-			kind.declined = max(kind.declined, o.Invoke)
-		} else {
-			kind.note(o, reply, acknowledged, around)
+	group := groupOf(request.Class)
+	for _, node := range slices.Compact([]string{"", request.Node}) {
+		l.add(Scope{node, Any, ""}).note(o, request.Reply, request.Reply == serving.Answered, &noRequests)
+		l.observeKind(Scope{node, group, o.Kind}, o, request)
+		l.observeGroup(Scope{node, group, ""}, o, request)
+	}
+}
+
+func (l *Ledger) observeKind(s Scope, o *history.Operation, request serving.Request) {
+	kind, around := l.add(s), l.around(s)
+	kind.aroundAsked = around.answers
+	refusedByDesign := request.Reply == serving.Refused && serving.MayRefuse(s.Kind)
+	notGranted := s.Kind == history.Acquire && !request.Acknowledged() // A request may wait for the lock until it times out.
+	if request.Outcome == serving.Declined || refusedByDesign || notGranted {
+		kind.declined = max(kind.declined, o.Invoke)
+		return
+	}
+	kind.note(o, request.Reply, request.Acknowledged(), around)
+}
+
+func (l *Ledger) observeGroup(s Scope, o *history.Operation, request serving.Request) {
+	group, around := l.add(s), l.around(s)
+	switch request.Outcome {
+	case serving.Idle:
+		group.idle = max(group.idle, o.Invoke)
+	case serving.Declined:
+		if !request.Conditional { // A replica that cannot write may still find that a comparison fails.
+			group.decline(o)
 		}
-		if answered && !acknowledged && !meaning.Compares {
-			whole.declined = max(whole.declined, o.Invoke)
-			whole.answers++
-		}
-		// A replica that cannot write may still find that a precondition does not hold, and a system may lack compare-and-set.
-		showsNothing := answered && !acknowledged && o.Kind != history.Acquire || node != "" && meaning.Compares && serving.IsRefused(o)
-		if !showsNothing {
-			whole.note(o, reply, acknowledged, l.around(Scope{node, group, ""}))
+	case serving.Blocked: // The harness waits for a grant, but its absence proves nothing.
+		group.decline(o)
+		group.note(o, request.Reply, false, around)
+	default:
+		mayLackKind := s.Node != "" && request.Conditional && serving.IsRefused(o)
+		if !mayLackKind {
+			group.note(o, request.Reply, request.Outcome == serving.Served, around)
 		}
 	}
 }
@@ -181,19 +180,15 @@ func (l *Ledger) observeRun(run driverrun.Run) {
 	}
 }
 
-func groupOf(m history.Meaning) Group {
-	switch {
-	case m.Updates:
-		return Updates
-	case m.Reads:
+func groupOf(class serving.Class) Group {
+	switch class {
+	case serving.Reads:
 		return Reads
+	case serving.Updates:
+		return Updates
 	}
 	return Others
 }
-
-// mayRefuse reports whether a definite error may be the proper answer to a kind for good, as when a shop has sold out.
-// Only the built-in reads and updates are known not to be like that.
-func mayRefuse(kind history.Kind) bool { return groupOf(kvop.Kinds.Of(kind)) == Others }
 
 // add counts a request, and returns the entry of its scope.
 func (l *Ledger) add(s Scope) *entry {
@@ -211,52 +206,22 @@ func (l *Ledger) add(s Scope) *entry {
 	return e
 }
 
-// noRequests is the entry of a scope without any. It is never changed.
-var noRequests entry
-
 func (l *Ledger) find(s Scope) *entry { return cmp.Or(l.entries[s], &noRequests) }
 
-// around returns the requests that show whether the node was working while those of the scope failed.
+// around returns the requests that show whether the node was working while those of the scope failed. For a kind of
+// read or update, they are the rest of its group, because a replica may serve only one group.
 func (l *Ledger) around(s Scope) *entry {
 	switch {
 	case s.Group == Others:
 		s.Group = Any
 	case s.Kind != "":
 	case s.Group == Reads:
-		s.Group = Updates
-	default:
+		s.Group = Any
+	default: // Not any request: a node that only releases locks may just have lost every race for one.
 		s.Group = Reads
 	}
 	return l.find(Scope{s.Node, s.Group, ""})
 }
-
-func (e *entry) note(o *history.Operation, reply serving.Reply, served bool, around *entry) {
-	at, _ := slices.BinarySearch(e.failures, o.Invoke+1)
-	if served {
-		e.answers++
-		e.served, e.server = max(e.served, o.Invoke), o.Server()
-		e.failures, e.isolated = e.failures[at:], 0
-		return
-	}
-	failure := Failure{Span{o.Invoke, o.Complete}, reply, cmp.Or(o.Error, e.last.Error)}
-	if reply == serving.Refused {
-		e.refusals++
-		e.refusal = failure
-	}
-	if o.Invoke < e.served {
-		return
-	}
-	if at == len(e.failures) {
-		if at > 0 && around.served > e.last.From {
-			e.isolated++
-		}
-		e.last, e.aroundServed, e.aroundFailed = failure, around.answered(), around.answers
-	}
-	e.failures = slices.Insert(e.failures, at, o.Invoke)
-}
-
-// answered returns when a request was last served or properly refused.
-func (e *entry) answered() time.Duration { return max(e.served, e.declined) }
 
 // Status describes the requests of a scope that were invoked at the given time or later.
 func (l *Ledger) Status(s Scope, since time.Duration) Status {
@@ -267,21 +232,6 @@ func (l *Ledger) Status(s Scope, since time.Duration) Status {
 
 // Served reports whether such a request was served.
 func (l *Ledger) Served(s Scope, since time.Duration) bool { return l.Status(s, since).State == Served }
-
-func (e *entry) status(since time.Duration) Status {
-	since = max(since, 1)
-	earlier, _ := slices.BinarySearch(e.failures, since)
-	s := Status{
-		Issued: e.served > 0 || len(e.failures) > 0, ServedBefore: e.answers > 0, Declined: e.declined >= since,
-		LastServed: e.served, Failures: len(e.failures) - earlier, Last: e.last, Refusal: e.refusal, Server: e.server,
-	}
-	if e.served >= since {
-		s.State = Served
-	} else if s.Failures > 0 {
-		s.State = NotServed
-	}
-	return s
-}
 
 // Kinds returns the scope of each kind of request, at all nodes.
 func (l *Ledger) Kinds() []Scope {

@@ -9,11 +9,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
@@ -29,8 +26,8 @@ type Record struct {
 	nodes    []string // that clients went through, sorted
 	series   [len(serving.Classes)]map[string]*series
 	keys     []KeyOutage
-	counted  iter.Seq2[*history.Operation, serving.Class]
-	driven   bool // whether the requests are runs of a load
+	counted  iter.Seq2[*history.Operation, serving.Request] // those that show whether their class was served
+	driven   bool                                           // whether the requests are runs of a load
 }
 
 // A series has the requests of one class to one node, in the order of invocation.
@@ -79,11 +76,15 @@ func Of(run *history.Run) *Record {
 	}
 	r.nodes = slices.Sorted(maps.Keys(asked))
 	r.interval = intervalOf(run, len(r.nodes))
-	r.counted = func(yield func(*history.Operation, serving.Class) bool) {
+	r.counted = func(yield func(*history.Operation, serving.Request) bool) {
 		for o := range run.History.Each() {
-			class, counts := ClassOf(o, run.Manifest.Kinds)
-			lacked := !supported[o.Kind] && run.Manifest.Kinds.Of(o.Kind).Compares
-			if counts && !lacked && o.Invoke < r.end && !yield(o, class) {
+			q, sent := serving.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
+			_, measured := q.Measured()
+			lacked := q.Conditional && !supported[o.Kind]
+			if !sent || !measured || lacked || o.Invoke >= r.end {
+				continue
+			}
+			if !yield(o, q) {
 				return
 			}
 		}
@@ -95,10 +96,12 @@ func Of(run *history.Run) *Record {
 			r.series[class][node] = &series{}
 		}
 	}
-	for o, class := range r.counted {
-		s := r.series[class][o.Node]
+	for o, q := range r.counted {
+		class, _ := q.Measured()
+		s := r.series[class][q.Node]
 		first, answered := connected[o.Process]
-		s.requests = append(s.requests, request{Span{o.Invoke, max(o.Invoke, o.Complete)}, serving.ReplyTo(o, run.Manifest.Timeout), o.Process, answered && first < o.Invoke})
+		span := Span{o.Invoke, max(o.Invoke, o.Complete)}
+		s.requests = append(s.requests, request{span, q.Reply, o.Process, answered && first < o.Invoke})
 	}
 	for _, class := range serving.Classes {
 		for _, s := range r.series[class] {
@@ -106,13 +109,13 @@ func Of(run *history.Run) *Record {
 		}
 	}
 
-	r.follow(newKeys(run.Manifest.Kinds, r))
+	r.follow(newKeys(r))
 	return r
 }
 
 // WithKinds adds the outages of single kinds of operations, such as compare-and-set. The history must not be packed.
 func (r *Record) WithKinds() *Record {
-	kinds := newKeys(r.run.Manifest.Kinds, r)
+	kinds := newKeys(r)
 	kinds.byKind = true
 	r.follow(kinds)
 	return r
@@ -120,8 +123,8 @@ func (r *Record) WithKinds() *Record {
 
 // follow adds the outages that the tracker finds.
 func (r *Record) follow(keys *Keys) {
-	for o, class := range r.counted {
-		if ended, ok := keys.observe(o, class, r.interval); ok {
+	for o, q := range r.counted {
+		if ended, ok := keys.observe(o, q, r.interval); ok {
 			r.keys = append(r.keys, ended)
 		}
 	}
@@ -157,38 +160,6 @@ func (r *Record) lastAnswers(class serving.Class, until time.Duration) iter.Seq2
 			}
 		}
 	}
-}
-
-// ClassOf returns false if an operation shows neither that its class was served nor that it was not. A replica that
-// cannot write may still find that a precondition does not hold, or that a queue is empty.
-func ClassOf(o *history.Operation, kinds history.Kinds) (serving.Class, bool) {
-	meaning := kinds.OfOperation(o)
-	switch {
-	case kvop.IsLocal(o.Kind), kvop.IsUnsupported(o):
-		return 0, false
-	case meaning.Reads && !meaning.Updates && !meaning.Grants, o.Kind == serving.ModelRead:
-		return serving.Reads, true
-	case !meaning.Updates && !meaning.Reads && meaning != history.Meaning{}:
-		return 0, false
-	case !o.Answered():
-		return serving.Updates, !corrupt.Marked(o)
-	case meaning.Grants:
-		return serving.Updates, meaning.Granted(o)
-	}
-	return serving.Updates, o.Outcome == history.OK && !comparisonFailed(o)
-}
-
-// comparisonFailed reports whether o is a key-value transaction whose condition did not hold.
-func comparisonFailed(o *history.Operation) bool {
-	if o.Kind != kv.Transact {
-		return false
-	}
-	asked, err := kvop.ParseRequest(o)
-	if err != nil {
-		return false
-	}
-	reply, err := kvop.ParseReply(&asked, o.Output)
-	return err == nil && !reply.Succeeded
 }
 
 // Nodes returns the nodes that clients went through. The caller must not change them.

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -32,14 +33,15 @@ func Silences(run *history.Run, limit time.Duration, exempt func(node string) []
 	end := min(run.PhaseBegins(history.Settling), run.PhaseBegins(history.Final))
 	for o := range run.History.Each() {
 		node := nodes[o.Node]
-		class, ok := serving.ClassOf(o, run.Manifest.Kinds)
-		if o.Kind == history.Acquire { // that the lock is held is an answer too
-			class, ok = serving.Updates, true
-		}
-		if !ok || node == nil || o.Invoke >= end {
+		q, sent := serving.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
+		if !sent || node == nil || o.Invoke >= end {
 			continue
 		}
-		answered := serving.ReplyTo(o, run.Manifest.Timeout) == serving.Answered
+		mayLackKind := q.Conditional && serving.IsRefused(o)
+		if mayLackKind || !slices.Contains(serving.Classes[:], q.Class) {
+			continue
+		}
+		class, answered := q.Class, q.Reply == serving.Answered
 		if !node.mustAnswer(o, answered) || o.Invoke < begin {
 			continue
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 const (
@@ -187,31 +187,35 @@ func (p *Pacer) Stalled(now time.Duration) {
 
 // Completed takes note of an operation, and returns the failovers that it shows.
 func (p *Pacer) Completed(o *history.Operation) (failovers []history.Event) {
-	if kvop.IsLocal(o.Kind) { // which goes to no node
+	request, sent := serving.RequestOf(o, p.config.Kinds, p.config.Timeout)
+	if !sent {
 		return nil
 	}
-	updates := p.config.Kinds.OfOperation(o).Updates
+	updates, answered := request.Class == serving.Updates, request.Reply == serving.Answered
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	_, hasUpdates := p.config.Ledger.Progress()
-	counts := updates && o.Outcome == history.OK || !hasUpdates && o.Answered()
+	counts := answered
+	if hasUpdates {
+		counts = updates && request.Outcome == serving.Served
+	}
 	for _, d := range p.active {
 		if !p.observes(d) || !d.survivable || d.failedOver > 0 || o.Invoke < d.injected || slices.Contains(d.fault.Nodes, o.Node) {
 			continue
 		}
 		deposed := slices.Contains(d.fault.Nodes, o.ServedBy)
 		if d.hitsLeader && len(d.leaders) > 1 && updates {
-			d.extend(streakKey{key: o.Key, updates: true}, o, deposed || !o.Answered())
+			d.extend(streakKey{key: o.Key, updates: true}, o, deposed || !answered)
 		}
 		switch {
 		case !d.hitsLeader:
-			if p.endsOutage(d, o, updates, deposed) {
+			if p.endsOutage(d, o, request, deposed) {
 				d.failedOver = o.Complete
 				failovers = append(failovers, history.Event{Type: history.Failover, Fault: d.fault.Fault, Took: o.Complete - d.resumed})
 			}
 		case counts && !deposed && d.successor != "" && o.Invoke >= d.elected && !p.shardFails(o.Complete, d):
 			d.failedOver = o.Complete
-		case deposed || o.Outcome != history.OK && (updates || !hasUpdates):
+		case deposed || !request.Acknowledged() && (updates || !hasUpdates):
 			d.tried = o.Complete
 		}
 	}
@@ -226,10 +230,11 @@ func (p *Pacer) shardFails(now time.Duration, d *disruption) bool {
 
 // endsOutage adds an operation to the streaks, and reports whether an outage is now over for good.
 // An operation that was redirected to a victim counts as a failure, whatever its outcome.
-func (p *Pacer) endsOutage(d *disruption, o *history.Operation, updates, deposed bool) bool {
+func (p *Pacer) endsOutage(d *disruption, o *history.Operation, request serving.Request, deposed bool) bool {
 	// A lock is unavailable while its holder is cut off, so a refusal counts as a failure.
-	failed := deposed || !o.Answered() || o.Kind == history.Acquire && o.Outcome != history.OK
-	if failed || o.Outcome == history.OK {
+	failed := deposed || request.Outcome == serving.NotServed || request.Outcome == serving.Blocked
+	if failed || request.Outcome == serving.Served {
+		updates := request.Class == serving.Updates
 		d.extend(streakKey{key: o.Key, updates: updates}, o, failed)
 		d.extend(streakKey{all: true, updates: updates}, o, failed)
 	}
