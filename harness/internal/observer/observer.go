@@ -335,7 +335,10 @@ func (all *Observers) isStale(node, key string) bool {
 
 // keyToReturnTo returns a key that fails or is stale, or "".
 func (all *Observers) keyToReturnTo(name string, class serving.Class, now time.Duration) string {
-	key, ok := all.Failing(name, class, func(key string) bool { return !all.Unread(key) })
+	usable := func(key string) bool {
+		return !all.Unread(key) && (class == serving.Reads || !all.isStale(name, key)) // A stale key is not written.
+	}
+	key, ok := all.Failing(name, class, usable)
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if !ok && class == serving.Reads {

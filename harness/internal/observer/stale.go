@@ -34,7 +34,11 @@ type register struct {
 type candidate struct {
 	value    int64
 	complete time.Duration // history.Never if the outcome is unknown
+	returned bool          // by some read
 }
+
+// isDoubtful reports whether nothing shows that the write took effect.
+func (c candidate) isDoubtful() bool { return c.complete == history.Never && !c.returned }
 
 type staleKey struct {
 	key         string
@@ -59,15 +63,15 @@ func (s *staleKeys) observe(o *history.Operation) {
 func (s *staleKeys) update(o *history.Operation, value int64) {
 	r := s.registers[o.Key]
 	if r == nil {
-		r = &register{candidates: []candidate{{absent, -1}}}
+		r = &register{candidates: []candidate{{value: absent, complete: -1}}}
 		s.registers[o.Key] = r
 	}
-	written := candidate{value, history.Never}
+	written := candidate{value: value, complete: history.Never}
 	if o.Outcome == history.OK {
 		written.complete, r.acknowledged = o.Complete, max(r.acknowledged, o.Complete)
 		r.candidates = slices.DeleteFunc(r.candidates, func(c candidate) bool { return c.complete < o.Invoke })
 	}
-	if oldest := slices.IndexFunc(r.candidates, func(c candidate) bool { return c.complete == history.Never }); oldest >= 0 && len(r.candidates) >= maxCandidates {
+	if oldest := slices.IndexFunc(r.candidates, candidate.isDoubtful); oldest >= 0 && len(r.candidates) >= maxCandidates {
 		r.candidates = slices.Delete(r.candidates, oldest, oldest+1)
 	}
 	r.candidates = append(r.candidates, written)
@@ -83,7 +87,7 @@ func (s *staleKeys) read(o *history.Operation) {
 	}
 	keys := s.stale[o.Node]
 	i := slices.IndexFunc(keys, func(k *staleKey) bool { return k.key == o.Key })
-	switch current := slices.ContainsFunc(r.candidates, func(c candidate) bool { return c.value == value }); {
+	switch current := r.confirm(value); {
 	case current && i >= 0:
 		s.stale[o.Node] = slices.Delete(keys, i, i+1)
 	case current:
@@ -92,6 +96,17 @@ func (s *staleKeys) read(o *history.Operation) {
 	case len(keys) < maxStale:
 		s.stale[o.Node] = append(keys, &staleKey{o.Key, o.Invoke, o.Invoke})
 	}
+}
+
+// confirm reports whether the value may be the register's last one. It is then kept however many later writes time out.
+func (r *register) confirm(value int64) (current bool) {
+	if !slices.ContainsFunc(r.candidates, func(c candidate) bool { return c.value == value }) {
+		return false
+	}
+	for i, c := range r.candidates {
+		r.candidates[i].returned = c.value == value
+	}
+	return true
 }
 
 func (s *staleKeys) has(node, key string) bool {

@@ -118,7 +118,11 @@ func (k *Keys) observe(o *history.Operation, q serving.Request, interval time.Du
 	if answered {
 		return ended, ok
 	}
-	alone := k.failedAlone(o, class, interval)
+	var lasted time.Duration
+	if f != nil {
+		lasted = f.Length()
+	}
+	alone := k.failedAlone(o, class, silence(interval, lasted))
 	if f == nil && !alone {
 		return ended, ok
 	}
@@ -134,10 +138,11 @@ func (k *Keys) observe(o *history.Operation, q serving.Request, interval time.Du
 	return ended, ok
 }
 
-// failedAlone reports whether the node of a failed operation served others around it. A running trial knows only those before.
-func (k *Keys) failedAlone(o *history.Operation, class serving.Class, interval time.Duration) bool {
+// failedAlone reports whether the node of a failed operation served others within the given time before and after it.
+// A running trial knows only those before.
+func (k *Keys) failedAlone(o *history.Operation, class serving.Class, within time.Duration) bool {
 	_, running := k.log.(*latestAnswers)
-	return k.serves(o.Node, class, o.Invoke, interval) && (running || k.serves(o.Node, class, o.Invoke+silence(interval, 0), interval))
+	return k.serves(o.Node, class, o.Invoke, within) && (running || k.serves(o.Node, class, o.Invoke+within, within))
 }
 
 // keyOf returns the one key that an operation is about, or "".
@@ -159,11 +164,11 @@ func (f *failingKey) forgotten(now, interval time.Duration) bool {
 	return now-f.To > silence(interval, f.Length())
 }
 
-// serves reports whether the node has served some request of the class just before the given time.
-func (k *Keys) serves(node string, class serving.Class, now, interval time.Duration) bool {
+// serves reports whether the node has served some request of the class within the given time before now.
+func (k *Keys) serves(node string, class serving.Class, now, within time.Duration) bool {
 	for other, last := range k.log.lastAnswers(class, now) {
 		if other == node {
-			return now-last <= silence(interval, 0)
+			return now-last <= within
 		}
 	}
 	return false
@@ -219,14 +224,16 @@ func (k *Keys) Failing(now, interval time.Duration) bool {
 }
 
 // Due returns the key that has been failing for longest, among those that may be used, if the node should try it again now.
+// That is each node that failsEverywhere counts, even one whose own heartbeat is in the failing shard.
 func (k *Keys) Due(node string, class serving.Class, now, interval time.Duration, usable func(key string) bool) (key string, ok bool) {
-	if len(k.failing[class]) == 0 || !k.serves(node, class, now, interval) {
+	if len(k.failing[class]) == 0 {
 		return "", false
 	}
 	k.forget(now, interval)
 	for _, f := range k.sorted(class) {
 		if usable(f.Key) {
-			return f.Key, now-f.failed[node] >= Pause(0, f.Length())
+			servesOthers := k.serves(node, class, now, silence(interval, f.Length()))
+			return f.Key, servesOthers && now-f.failed[node] >= Pause(0, f.Length())
 		}
 	}
 	return "", false
