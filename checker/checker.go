@@ -344,8 +344,9 @@ func (r *Result) judgeTrial(run *history.Run, found trial.Findings) trial.Gaps {
 		r.Statistics.Recovery = -1
 	}
 	r.Uncovered = found.Uncovered
+	r.NoFailover = found.NoFailover()
 	r.leave(found.Gaps.All()...)
-	r.Warnings = append(r.Warnings, trial.Warnings(run, r.Statistics)...)
+	r.Warnings = append(r.Warnings, found.Warnings(run, r.Statistics)...)
 	r.checkProbes(run)
 	return found.Gaps
 }

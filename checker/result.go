@@ -127,6 +127,10 @@ type Result struct {
 	// Caveats are what the trial was asked to test and did not, such as a fault family that was
 	// skipped. They change no verdict.
 	Caveats counts.Caveats `json:"caveats,omitempty"`
+	// NoFailover is the longest time in which a minority was cut off, paused or down, and the other nodes served no update
+	// for the whole failover timeout. It is zero if there was none, or the target declares that it has no failover. It
+	// changes no verdict, because a fixed primary may be intended.
+	NoFailover statistics.Outage `json:"no_failover,omitzero"`
 	// Warnings are sentences on what makes the run worth less than it seems, but
 	// changes no verdict: a fault that was too short to matter, a node that did not
 	// serve again.

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/failover"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
@@ -47,7 +48,7 @@ const (
 	firstReadyTimeout        = 500 * time.Millisecond // for the whole cluster
 	maxReadyTimeout          = 10 * time.Second       // per node
 	minLeaderTimeout         = 500 * time.Millisecond
-	defaultFailoverTimeout   = pacing.DefaultLimit
+	defaultFailoverTimeout   = failover.DefaultTimeout
 	defaultRecoveryTimeout   = time.Minute
 	defaultMembershipTimeout = 20 * time.Second
 	maxFinalTimeout          = 10 * time.Minute

@@ -5,7 +5,8 @@
 // Where clients may be unable to tell what happened, a cell accepts each verdict that the rules permit.
 //
 // TestServices has the cells for elections, jobs and leases, TestStatusAccepted those for jobs over HTTP, TestProbes those for
-// answers that lack fields, and TestScenarios those for Play. Package recovery has a further table, for systems that stop serving.
+// answers that lack fields, TestScenarios those for Play, and TestAvailability those for failovers and partial service.
+// Package recovery has a further table, for systems that stop serving.
 //
 // The full tier runs a sample, and the nightly tier every cell. To run some of them:
 //

@@ -73,7 +73,7 @@ func Run(ctx context.Context, systems []System, options Options) (*Result, error
 		return nil, err
 	}
 	interrupted := c.runAll(ctx)
-	result := &Result{Comparison: reports.NewComparison(c.Command, c.withClocks()), Dir: c.Dir, Report: filepath.Join(c.Dir, history.ReportFile)}
+	result := &Result{Comparison: reports.NewComparison(c.Command, c.withExtras()), Dir: c.Dir, Report: filepath.Join(c.Dir, history.ReportFile)}
 	if err := reports.WriteComparison(c.Dir, result.Comparison); err != nil {
 		return nil, errors.Join(interrupted, err)
 	}
@@ -101,10 +101,10 @@ func conformance(runs []reports.Entry, planned int) checker.Conformance {
 type comparison struct {
 	Options
 	systems []System
-	tried   []reports.Tried      // by system
-	clocks  []experiment.Outcome // by system; they give figures, but no verdict
-	failed  int                  // trials that could not be run
-	errs    []error              // from trials that have a verdict, such as a failed cleanup
+	tried   []reports.Tried        // by system
+	extras  [][]experiment.Outcome // each by system; they give figures, but no verdict
+	failed  int                    // trials that could not be run
+	errs    []error                // from trials that have a verdict, such as a failed cleanup
 }
 
 // newComparison validates the arguments, fills in the defaults and creates the directory.
@@ -140,12 +140,14 @@ func (c *comparison) makeDir() (err error) {
 	return os.MkdirAll(c.Dir, 0o777)
 }
 
-// withClocks returns the runs of each system, followed by its clock case.
-func (c *comparison) withClocks() []reports.Tried {
+// withExtras returns the runs of each system, followed by those that give no verdict.
+func (c *comparison) withExtras() []reports.Tried {
 	all := slices.Clone(c.tried)
-	for i, clock := range c.clocks {
-		if clock.Checked() {
-			all[i].Runs = append(slices.Clip(all[i].Runs), reports.Entry{Run: clock.Run, Result: clock.Result})
+	for _, bySystem := range c.extras {
+		for i, extra := range bySystem {
+			if extra.Checked() {
+				all[i].Runs = append(slices.Clip(all[i].Runs), reports.Entry{Run: extra.Run, Result: extra.Result})
+			}
 		}
 	}
 	return all
@@ -163,7 +165,7 @@ func (c *comparison) runAll(ctx context.Context) error {
 	if result.Shortened != "" {
 		oneline.Fprintf(c.Progress, "%s\n", result.Shortened)
 	}
-	c.clocks = result.Clocks
+	c.extras = [][]experiment.Outcome{result.Clocks, result.Standstills}
 	var interrupted error
 	for i, outcomes := range result.Outcomes {
 		tried := &c.tried[i]

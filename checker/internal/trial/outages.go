@@ -50,6 +50,11 @@ func (r *recovery) checkOutages() {
 			add("", min(lapse.Last.From, w.To-1), describeKind(lapse, when))
 			return
 		}
+		if share, found := longFaltering(run, w.Within(service.Span{To: end}), limit); found && w.To < end {
+			add("", w.To-1, fmt.Sprintf("%s did not recover within %v, while all nodes were running and all links were up: %s",
+				share.Node, limit, describeShare(share, "it")))
+			return
+		}
 	}
 	if !r.waited() || wait.Detail != "" || r.total {
 		return

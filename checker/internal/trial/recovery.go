@@ -65,12 +65,16 @@ func recoveryOf(run *history.Run, wait history.Event) *recovery {
 		r.gaps = slices.Insert(r.gaps, 0, plural.And(silent)+" served no requests"+r.when()+r.why()+".")
 	}
 	for _, lapse := range xslices.Filter(lapses, service.Lapse.IsPartOfNode) {
-		r.checkGroup(lapse)
+		if lapse.Falters == 0 {
+			r.checkGroup(lapse)
+		}
 	}
 	if r.waited() { // The final reads would hide that the other kinds were still being asked for.
-		for _, lapse := range service.LedgerOf(run, wait.Time).Lapses(xslices.Filter(nodes, r.awaited), r.since) {
+		awaited := service.LedgerOf(run, wait.Time).Lapses(xslices.Filter(nodes, r.awaited), r.since)
+		for _, lapse := range awaited {
 			r.checkKind(lapse)
 		}
+		r.checkShares(awaited)
 	}
 	return r
 }

@@ -25,7 +25,12 @@ type Findings struct {
 	Uncovered int
 	// Unrecovered means that reads or updates still failed on every node when the harness stopped waiting.
 	Unrecovered bool
+
+	standstill standstill
 }
+
+// NoFailover returns the longest outage in which a minority was away for the whole failover timeout, or zero.
+func (f Findings) NoFailover() statistics.Outage { return f.standstill.outage() }
 
 // Check returns the findings of a trial, which may have clients, drivers or both.
 func Check(whole *history.Run) (f Findings) {
@@ -56,6 +61,7 @@ func Check(whole *history.Run) (f Findings) {
 	f.Gaps, f.Uncovered = gapsOf(run, loads)
 	f.Gaps.Service = slices.Concat(f.Gaps.Service, ended.gaps(), unawaited)
 	f.Unrecovered = wait.Detail != "" || loads[0].total
+	f.standstill = longestStandstill(paced)
 	return f
 }
 
@@ -103,9 +109,15 @@ func gapsOf(run *history.Run, loads []*recovery) (gaps Gaps, uncoveredUpdates in
 }
 
 // Warnings say what makes a trial worth less than it seems, but change no verdict.
-func Warnings(run *history.Run, s statistics.Statistics) []string {
-	return slices.Concat(forcedStopWarning(run), shortFaults(run, s), unservedFaults(run), fewAnswers(run, s), stalls(run), bypassed(run, s), neverCame(run, s), livenessWarnings(run),
-		rivals(run), conflicts(run), unconfirmed(run))
+func (f Findings) Warnings(run *history.Run, s statistics.Statistics) []string {
+	failovers := f.standstill.warnings(run.Manifest)
+	if f.standstill.Length() == 0 {
+		failovers = shortFaults(run, s)
+	}
+	return slices.Concat(
+		forcedStopWarning(run), failovers, unservedFaults(run), degradedNodes(run), fewAnswers(run, s), stalls(run),
+		bypassed(run, s), neverCame(run, s), livenessWarnings(run), rivals(run), conflicts(run), unconfirmed(run),
+	)
 }
 
 // eventsOf returns the run's events of one type.

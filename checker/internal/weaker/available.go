@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/failover"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
@@ -48,6 +49,9 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 		b.Violation.Sentence += " The smallest bound that the run kept is " + sentence.Seconds(b.longest) + "."
 	} else if o := b.excused; o.Length() > 0 {
 		b.Detail = fmt.Sprintf("%s for %s from %s, which is excused because %s", b.excusedWhat, sentence.Seconds(o.Length()), sentence.Seconds(o.From), o.Excuse)
+	}
+	if b.Violation == nil {
+		b.excludeFailovers(claim)
 	}
 	if claim != "" && !b.underFault && b.Holds() && len(j.Run.Nodes()) > 2 {
 		b.Caveat = counts.Caveat{Text: "no absence of a node outlasted the bound", Feature: g.Text}
@@ -95,6 +99,22 @@ func (b *outageBound) check(nodes []string, windows []calm.Window) {
 		reasons := xslices.Filter(append(calm.Allowances(b.run, all[0].Span), all[0].Excuse), func(reason string) bool { return reason != "" })
 		b.excused.Excuse = cmp.Or(plural.And(reasons), "its ends are too uncertain")
 	}
+}
+
+// excludeFailovers leaves the bound unchecked if the system did not fail over, and that did not count against it.
+func (b *outageBound) excludeFailovers(claim history.Availability) {
+	missing := xslices.Find(failover.Standstills(b.run, claim, b.bound.Time), func(s failover.Standstill) bool {
+		return s.Whole || s.Length() > b.bound.Time
+	})
+	if missing.Length() == 0 {
+		return
+	}
+	reason := fmt.Sprintf("whether %q holds for failovers: %s", b.bound.Text, missing)
+	if claim == "" {
+		reason += ", which counts only if the claim says that a majority stays available"
+	}
+	b.count(0, reason)
+	b.Excluded = true
 }
 
 func describeOutage(nodes []string, outage service.Outage) string {

@@ -36,11 +36,11 @@ func (w *Waiter) Recovered() bool {
 }
 
 // Undecided reports whether the next fault could hide a violation: one kind of request keeps failing while others are
-// served, a restart could cure a node that has stopped serving, or the cluster has an outage that may break a claimed bound.
+// served, a restart could cure a node that serves little or nothing, or the cluster has an outage that may break a claimed bound.
 func (w *Waiter) Undecided(next history.Event) bool {
 	isStuck := func(node cluster.Node) bool {
 		sinceRestart := service.Span{From: w.Load.Situation.Restarted(node), To: w.Load.Recorder.Now() - stuckAfter}
-		return w.Nodes.mustServe(node) && w.Ledger.NodeFails(node, sinceRestart)
+		return w.Nodes.mustServe(node) && (w.Ledger.NodeFails(node, sinceRestart) || w.keepsFaltering(node, sinceRestart))
 	}
 	if next.Of().Ends && !w.Load.LeaderOnly && slices.ContainsFunc(w.Load.Serving(), isStuck) {
 		return true
@@ -51,6 +51,12 @@ func (w *Waiter) Undecided(next history.Event) bool {
 		return true
 	}
 	return w.Ledger.KindFails(w.Load.Serving(), provenFailures)
+}
+
+// keepsFaltering reports whether a node has failed most requests since some time in the span, and still does without a fault.
+func (w *Waiter) keepsFaltering(node cluster.Node, began service.Span) bool {
+	lapse, found := w.Ledger.Faltering(node, max(w.Load.Situation.LastHealed(), began.From))
+	return found && lapse.Falters < began.To && w.isStillAsked(lapse)
 }
 
 // Watch records when restarted nodes are up, because an outage counts only from then. Under a bound on outages, it also

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
@@ -66,6 +67,9 @@ type shortfall struct {
 	fails bool           // something was asked for in vain
 	nodes []cluster.Node // that were asked in vain
 	lacks []string       // the groups of requests that no node has served
+	// falters means that a node promptly fails most requests. A lower rate could hide that, as when a circuit breaker
+	// lets one request a second through.
+	falters bool
 
 	// These are set by await.
 	down      map[cluster.Node]error // the running nodes that are not up
@@ -81,7 +85,14 @@ func (w *Waiter) shortfallOf(lapses []service.Lapse, since time.Duration) (s sho
 		if lapse.IsPartOfNode() && !fails && !mayBeAsked {
 			continue
 		}
-		s.waits, s.wide, s.fails = true, s.wide || lapse.Kind == "", s.fails || fails
+		if lapse.Falters > 0 && !w.isStillAsked(lapse) {
+			continue
+		}
+		prompt := lapse.Falters > 0 && lapse.Last.Reply != serving.TimedOut
+		s.waits = true
+		s.wide = s.wide || lapse.Kind == "" && !prompt
+		s.falters = s.falters || prompt
+		s.fails = s.fails || fails
 		if fails && lapse.Node != "" {
 			s.nodes = xslices.Distinct(append(s.nodes, lapse.Node))
 		} else if fails && lapse.Kind == "" {
@@ -89,6 +100,12 @@ func (w *Waiter) shortfallOf(lapses []service.Lapse, since time.Duration) (s sho
 		}
 	}
 	return s
+}
+
+// isStillAsked reports whether the workload has sent the failing requests lately.
+func (w *Waiter) isStillAsked(lapse service.Lapse) bool {
+	const patience = 3 * requestPatience
+	return w.Load.Recorder.Now()-lapse.Last.To < patience+w.Load.Calibration.Timeout()
 }
 
 // lapses returns those of the running nodes that have clients.
@@ -145,7 +162,9 @@ func (w *Waiter) Await(ctx context.Context, healed time.Duration) {
 			w.Load.Calibration.BackOff(waited)
 		} else if s.waits { // Backing off would make the awaited requests too rare.
 			w.Load.Calibration.BackOff(0)
-			if keysFail || waited > narrowed+startingProbe {
+			if s.falters {
+				w.Load.Throttle(1)
+			} else if keysFail || waited > narrowed+startingProbe {
 				w.Load.Throttle(keyWaitLoad)
 			}
 			if !keysFail {

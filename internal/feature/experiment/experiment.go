@@ -49,6 +49,9 @@ type Result struct {
 	Outcomes [][]Outcome
 	// Clocks has each system's clock case otherwise, which gives figures but no verdict. It is zero if there was none.
 	Clocks []Outcome
+	// Standstills has each system's measuring trial if that waited for a failover in vain, and is not among its Outcomes. It
+	// too gives no verdict, and is zero otherwise.
+	Standstills []Outcome
 	// Shortened, if not empty, says which seeds the deadline has left out.
 	Shortened string
 	// Once means that each case was played once for each system.
@@ -75,9 +78,12 @@ func Run(ctx context.Context, systems []System, options Options) Result {
 	if result.Shortened == "" && !(failed && e.StopAtFailure) {
 		result.Clocks = e.runClockCases(ctx, shared)
 	}
+	result.Standstills = make([]Outcome, len(systems))
 	for i, m := range e.measurements {
 		if m.violated() && !slices.ContainsFunc(e.outcomes[i], Outcome.violated) {
 			result.Outcomes[i] = append(result.Outcomes[i], m.Outcome)
+		} else if m.Result.NoFailover.What != "" && slices.ContainsFunc(e.outcomes[i], Outcome.Checked) {
+			result.Standstills[i] = m.Outcome
 		}
 	}
 	return result

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
-	"github.com/rashomon-io/rashomon/internal/trial/pacing"
+	"github.com/rashomon-io/rashomon/internal/record/failover"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -65,7 +65,7 @@ func withCases(t harness.Trial, timing cases.Timing) (nemesis.Schedule, bool) {
 // measuringTrial returns the faults and timing with which a system is measured, when so much time is left.
 func measuringTrial(t harness.Trial, left time.Duration) spec.Trial {
 	target := t.Target
-	limit := cmp.Or(t.Timeouts.Failover, target.Defaults.Timeouts.Failover, pacing.DefaultLimit)
+	limit := cmp.Or(t.Timeouts.Failover, target.Defaults.Timeouts.Failover, failover.DefaultTimeout)
 	if !worker.IsVirtual(cmp.Or(t.World, target.World)) {
 		limit = min(limit, max(left/8, time.Second).Round(time.Second))
 	}

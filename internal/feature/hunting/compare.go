@@ -190,6 +190,9 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, outcome 
 			results[i] = s.measured.result()
 			runs = append(runs, results[i].saved...)
 		}
+		if outcome.Standstills[i].Checked() {
+			runs = append(runs, s.measured.saved...)
+		}
 		runs = append(runs, s.clocked.saved...)
 		if slices.ContainsFunc(outcome.Outcomes[i], func(o experiment.Outcome) bool { return o.Clock }) {
 			results[i] = s.clocked.result()

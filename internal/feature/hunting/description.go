@@ -74,6 +74,9 @@ func Describe(r Result) Description {
 			{"could not be run", "could not run", r.NotRun}, {"inconclusive", "undecided", r.Undecided}, {"tested too little", "too little", r.Vacuous},
 		},
 	}
+	if r.Conformance() == checker.AsClaimed {
+		d.reason = summary.WithoutFailover(d.reason, r.noFailover)
+	}
 	if r.LostCommits > 0 {
 		d.lost = summary.Lost(r.LostCommits)
 	}
@@ -152,6 +155,9 @@ func (r Result) describeFinding(f Finding) describedFinding {
 func (r Result) warnings() (all []warning) {
 	if r.Nondeterminism != "" {
 		all = append(all, warning{text: worker.NotDeterministic + ": " + r.Nondeterminism})
+	}
+	if r.noFailoverAdvice != "" && r.Conformance() != checker.NotAsClaimed {
+		all = append(all, warning{text: r.noFailoverAdvice})
 	}
 	for _, text := range r.tolerated {
 		all = append(all, warning{text: text})

@@ -14,8 +14,8 @@ import (
 // overlap, and the short ones see only the fastest elections.
 type failoverTrial struct {
 	plan
-	median time.Duration // 0 if it is unknown
-	failed bool          // it violated the claim, so a seed must repeat it
+	median  time.Duration // 0 if it is unknown
+	matters bool          // it violated the claim or saw no failover, so a seed must repeat it
 }
 
 // measureFailover removes one leader after another. The trial has no interval, so each fault lasts until the next
@@ -42,7 +42,7 @@ func (m *Mix) measureFailover(seed uint64) (f failoverTrial) {
 	if len(took) > 0 {
 		f.median = took[len(took)/2]
 	}
-	f.failed = result.AsClaimed == checker.NotAsClaimed
+	f.matters = result.AsClaimed == checker.NotAsClaimed || result.NoFailover.What != ""
 	return f
 }
 

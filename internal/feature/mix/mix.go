@@ -193,7 +193,7 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 	d := newDraw(index, seed, learned, m.dealer.dealt)
 	if m.freeServer && index == 0 {
 		m.failover = m.measureFailover(seed)
-		if m.failover.failed {
+		if m.failover.matters {
 			return m.finish(d, m.failover.plan), nil
 		}
 	}

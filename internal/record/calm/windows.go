@@ -27,6 +27,9 @@ type Window struct {
 	Faulty bool
 }
 
+// waitsForTCP is the reason of an absence that is only an upper limit.
+const waitsForTCP = "TCP may have been waiting to retransmit"
+
 // An absence is a time in which some nodes were not up and connected.
 type absence struct {
 	service.Span
@@ -43,20 +46,41 @@ func FaultFree(run *history.Run) []Window {
 // Needed returns the windows in which a claim of availability applies. Without one, all nodes are needed. A wrong clock
 // leaves its node up and connected. For history.OnEveryNode, use [OfNode].
 func Needed(run *history.Run, claim history.Availability) []Window {
-	hit := func(f incident.Incident) []string {
-		switch family := f.Of(); {
-		case family.On == history.OnClocks:
-			return nil
-		case family.Cuts && f.Port == "":
-			return cutOff(run.Members(f.Begin), f.Directed(), claim == history.WithPartialPartitions)
-		case f.Type == history.Crash, family.Away && f.Processes == "":
-			return f.Nodes
-		}
-		return run.Nodes() // A slow or failing node is neither healthy nor gone.
-	}
+	hit := func(f incident.Incident) []string { return takenAway(run, f, claim) }
 	members, layout := run.Members(0), topology.Of(run.Manifest)
 	needsAll := claim == "" || len(layout.Roles) > 0 && len(layout.Serving) == 0 // Earlier releases did not record the groups.
 	return windows(absences(run, hit), func(absent []string) bool { return len(absent) == 0 || !needsAll && layout.HasQuorum(members, absent) })
+}
+
+// HasMajority reports whether the same majority was up and connected for most of a span, even if its links were slow or
+// may have been resuming, while the other nodes were absent in a way that the claim tolerates.
+func HasMajority(run *history.Run, span service.Span, claim history.Availability) bool {
+	hit := func(f incident.Incident) []string {
+		if family := f.Of(); family.On == history.OnLinks && !family.Cuts {
+			return nil
+		}
+		return takenAway(run, f, claim)
+	}
+	var absent []string
+	for _, a := range absences(run, hit) {
+		if a.reason != waitsForTCP && a.Within(span).Length() > span.Length()/2 {
+			absent = append(absent, a.nodes...)
+		}
+	}
+	return topology.Of(run.Manifest).HasQuorum(run.Members(span.From), xslices.Distinct(absent))
+}
+
+// takenAway returns the nodes that are not up and connected under a fault.
+func takenAway(run *history.Run, f incident.Incident, claim history.Availability) []string {
+	switch family := f.Of(); {
+	case family.On == history.OnClocks:
+		return nil
+	case family.Cuts && f.Port == "":
+		return cutOff(run.Members(f.Begin), f.Directed(), claim == history.WithPartialPartitions)
+	case f.Type == history.Crash, family.Away && f.Processes == "":
+		return f.Nodes
+	}
+	return run.Nodes() // A slow or failing node is neither healthy nor gone.
 }
 
 // OfNode returns the windows in which a node was up and its clients could reach it.
@@ -137,7 +161,7 @@ func absences(run *history.Run, hit func(incident.Incident) []string) (all []abs
 	for _, f := range incident.Until(run.Events, history.Never) {
 		nodes, effect := hit(f), effects.Of(f.Of())
 		add(f.Begin, f.End, nodes, "a fault was in effect")
-		add(f.End, resumed[f.Fault], nodes, "TCP may have been waiting to retransmit")
+		add(f.End, resumed[f.Fault], nodes, waitsForTCP)
 		if effect.Damages { // The node may refuse to run from then on.
 			add(f.End, history.Never, nodes, "a node's files were damaged")
 		} else if effect.Restarts && f.Over() {

@@ -21,6 +21,8 @@ type Lapse struct {
 	Status
 	// NeverDemoted reports whether the scope is the updates of a node that cannot have been a primary.
 	NeverDemoted bool
+	// Falters is since when the node has failed most of these requests, although it has served some. It is zero otherwise.
+	Falters time.Duration
 }
 
 // HealthMode is the Mode of an Unserved event about a node whose health check fails, or whose ports stay closed.
@@ -48,6 +50,8 @@ func (l *Ledger) Lapses(nodes []string, since time.Duration) (all []Lapse) {
 		if lapse := l.lapse(Scope{node, Any, ""}, since); lapse.State != Served && !l.driven && len(l.entries) > 0 {
 			all = append(all, lapse)
 		} else if lapse, found := l.groupLapse(node, since); found && !clusterFails {
+			all = append(all, lapse)
+		} else if lapse, found := l.faltering(node, since); found && !clusterFails {
 			all = append(all, lapse)
 		}
 	}
@@ -99,9 +103,8 @@ func (l *Ledger) groupLapse(node string, since time.Duration) (Lapse, bool) {
 		}
 		// A request that failed while the node was still starting says nothing about its role.
 		deliberate := asked && l.find(lapse.Scope).aroundServed > since
-		byRole := l.roles.replies[roleReply{group, reply}] || group == Updates && reply == serving.Refused
 		lapse.NeverDemoted = group == Updates && l.roles.peers[node]
-		if !deliberate || !byRole || lapse.NeverDemoted {
+		if !deliberate || !l.roles.explains(lapse.Scope, reply) {
 			return lapse, true
 		}
 	}
@@ -183,49 +186,6 @@ func (l *Ledger) neverServedAtSome(kind Scope) bool {
 	return slices.ContainsFunc(l.nodes, func(node string) bool {
 		e := l.find(Scope{node, kind.Group, kind.Kind})
 		return e.answers == 0 && e.requests > 0 && (len(e.failures) > 0 || kind.Group == Others)
-	})
-}
-
-// roles has what the warm-up has shown of a system's roles. They are not declared, so a way of not serving counts as a
-// role if some node showed it before the faults. A node may also refuse updates, as a demoted primary does, unless all
-// nodes like it accepted them.
-type roles struct {
-	replies map[roleReply]bool
-	kinds   map[Scope]bool  // that some node did not serve
-	peers   map[string]bool // the nodes that have no primary among them
-}
-
-type roleReply struct {
-	group Group
-	reply serving.Reply
-}
-
-// EndWarmUp learns the system's roles from the operations so far. Declared has the nodes' declared roles, if any.
-func (l *Ledger) EndWarmUp(declared map[string]string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.roles = roles{map[roleReply]bool{}, map[Scope]bool{}, map[string]bool{}}
-	for _, kind := range l.kinds {
-		l.roles.kinds[kind] = l.neverServedAtSome(kind)
-	}
-	for _, node := range l.nodes {
-		alike := xslices.Filter(l.nodes, func(other string) bool { return declared[other] == declared[node] })
-		l.roles.peers[node] = l.acceptSideBySide(l.nodes) || l.acceptSideBySide(alike)
-		for _, s := range []Scope{{node, Reads, ""}, {node, Updates, ""}} {
-			if e := l.find(s); e.answers == 0 && l.around(s).answers > 0 {
-				l.roles.replies[roleReply{s.Group, e.last.Reply}] = true
-			}
-		}
-	}
-	delete(l.roles.replies, roleReply{Reads, serving.TimedOut}) // no role lets reads hang
-}
-
-// acceptSideBySide reports whether several nodes all accept updates. One that refuses the keys of other shards does not.
-func (l *Ledger) acceptSideBySide(nodes []string) bool {
-	const answersPerRefusal, fewestAnswers = 10, 3
-	return len(nodes) > 1 && !slices.ContainsFunc(nodes, func(node string) bool {
-		e := l.find(Scope{node, Updates, ""})
-		return e.answers < max(fewestAnswers, answersPerRefusal*e.refusals)
 	})
 }
 

@@ -101,7 +101,7 @@ func TestLapsesOfAQueue(t *testing.T) {
 	}{
 		"all is served":                 {nil, operations{enqueue, taken, empty}, nil},
 		"enqueues fail":                 {nil, operations{failed(enqueue), empty}, []Scope{{"", Updates, ""}, {"", Updates, history.Enqueue}}},
-		"enqueues fail after a dequeue": {operations{taken}, operations{failed(enqueue), empty}, []Scope{{"", Updates, history.Enqueue}}},
+		"enqueues fail after a dequeue": {operations{taken}, operations{failed(enqueue), empty}, []Scope{{"n1", Updates, ""}, {"", Updates, history.Enqueue}}},
 		"dequeues fail":                 {nil, operations{enqueue, failed(taken)}, []Scope{{"", Updates, history.Dequeue}}},
 		"the queue is drained":          {operations{failed(taken)}, operations{empty}, nil},
 	} {

@@ -135,6 +135,9 @@ func (l *Ledger) observeKind(s Scope, o *history.Operation, request serving.Requ
 
 func (l *Ledger) observeGroup(s Scope, o *history.Operation, request serving.Request) {
 	group, around := l.add(s), l.around(s)
+	if showsSteadiness(o, request) {
+		group.steadiness.note(o.Invoke, request)
+	}
 	switch request.Outcome {
 	case serving.Idle:
 		group.idle = max(group.idle, o.Invoke)

@@ -162,6 +162,16 @@ func (r *Record) lastAnswers(class serving.Class, until time.Duration) iter.Seq2
 	}
 }
 
+// LastAnswer returns when one of the nodes last served a class before the given time, or zero.
+func (r *Record) LastAnswer(class serving.Class, nodes []string, before time.Duration) (last time.Duration) {
+	for node, answered := range r.lastAnswers(class, before) {
+		if slices.Contains(nodes, node) {
+			last = max(last, answered)
+		}
+	}
+	return last
+}
+
 // Nodes returns the nodes that clients went through. The caller must not change them.
 func (r *Record) Nodes() []string { return r.nodes }
 

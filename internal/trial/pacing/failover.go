@@ -32,6 +32,9 @@ type disruption struct {
 	leaders    []Leadership // before the fault
 	hitsLeader bool
 
+	// These are the last updates through the unaffected nodes that were served, and that failed.
+	updated, failed time.Duration
+
 	// These follow a fault that hit a leader.
 	unchanged time.Duration // the start of the last query that found no new leader
 	successor cluster.Node  // the new leader, if one was seen
@@ -204,6 +207,11 @@ func (p *Pacer) Completed(o *history.Operation) (failovers []history.Event) {
 			continue
 		}
 		deposed := slices.Contains(d.fault.Nodes, o.ServedBy)
+		if counts {
+			d.updated = o.Complete
+		} else if !answered && (updates || !hasUpdates) {
+			d.failed = o.Complete
+		}
 		if d.hitsLeader && len(d.leaders) > 1 && updates {
 			d.extend(streakKey{key: o.Key, updates: true}, o, deposed || !answered)
 		}
@@ -268,6 +276,12 @@ func (d *disruption) extend(key streakKey, o *history.Operation, failed bool) {
 	if s.failures >= outageFailures && o.Invoke > d.resumed {
 		d.resumed = 0
 	}
+}
+
+// standsStill reports whether the unaffected nodes have served no update in the second half of a fault, although they were asked.
+func (d *disruption) standsStill(now time.Duration) bool {
+	middle := d.injected + (now-d.injected)/2
+	return d.elected == 0 && d.updated < middle && d.failed > middle
 }
 
 // inOutage reports whether operations through the unaffected nodes keep failing, or did until just now.

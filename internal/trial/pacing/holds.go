@@ -55,6 +55,8 @@ type experience struct {
 	fruitless map[holdClass]bool           // holds at a leader that reached their limit
 	// guessed means that a hold of a fault that hit no known leader has reached its limit.
 	guessed bool
+	// stoodStill means that the unaffected nodes have served nothing for a whole failover timeout.
+	stoodStill bool
 	// fixed means that the system did not replace a leader that a plain fault had removed.
 	fixed         bool
 	cutFailedOver bool // under a partition in both directions
@@ -110,7 +112,8 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 			return nil
 		}
 	case !d.hitsLeader:
-		if p.guessed || !outage && !lastCut {
+		unexplained := outage && p.mayNotFailOver(now, d) // An earlier guess may have missed the leader.
+		if p.guessed && !unexplained || !outage && !lastCut {
 			return nil
 		}
 		essential = true
@@ -134,6 +137,7 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		p.essential++
 	}
 	w := p.newWait(now, forFailover, essential, d.fault.Of().Cuts && !class.oneWay)
+	whole := *w
 	if bound := max(reference*3/2, minHold); reference > 0 && d.elected == 0 && bound < w.limit {
 		w.limit, w.reason = bound, "no failover within 1.5 times the slowest failover so far"
 	}
@@ -141,6 +145,8 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		if p.hidesOutage(now, d, reference) {
 			p.shortened = true
 			w.limit, w.reason, w.expired = now-w.began, "the fault was healed early, to test the bound on outages", nil
+		} else if now >= w.began+w.limit && p.mayNotFailOver(now, d) {
+			p.outlastStandstill(w, whole)
 		}
 		return p.held(now, d, !d.hitsLeader && !blind)
 	}
@@ -151,6 +157,21 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		w.expired = func() { p.giveUp(d) }
 	}
 	return w
+}
+
+// mayNotFailOver reports whether the other nodes serve nothing under a plain fault, and no hold has yet shown that this lasts.
+func (p *Pacer) mayNotFailOver(now time.Duration, d *disruption) bool {
+	return !p.stoodStill && d.plain() && d.standsStill(now)
+}
+
+// outlastStandstill gives a hold that has reached a shorter limit its whole time. A system may fail over quickly under one
+// fault, and never under a similar one.
+func (p *Pacer) outlastStandstill(w *wait, whole wait) {
+	if w.limit >= p.config.Limit {
+		p.stoodStill = true
+	} else if whole.limit >= p.config.Limit {
+		w.limit, w.reason = whole.limit, whole.reason
+	}
 }
 
 // hidesOutage reports whether a hold should end, because the fault and TCP's backoff after it would excuse an outage that may

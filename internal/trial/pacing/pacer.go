@@ -14,8 +14,6 @@ import (
 const (
 	// Poll is the longest time between two decisions of a wait.
 	Poll = 20 * time.Millisecond
-	// DefaultLimit is the default failover timeout.
-	DefaultLimit = 45 * time.Second
 	// minDelay is the least delay of a step that postpones the later ones.
 	minDelay = 250 * time.Millisecond
 	// waitsPerCause limits the waits for failovers, and likewise those for service, in failover timeouts.

@@ -20,8 +20,17 @@ type Total struct {
 	Waiting int    // trials that pass once another one has exercised the promise
 }
 
-func strength(p checker.Promise) int {
-	rank := 2 * slices.Index([]checker.PromiseStatus{checker.NotChecked, checker.Held, checker.Broken}, p.Status)
+// strength orders the results of a promise. One that a trial left unchecked for another reason than a lack of occasion, such
+// as a bound on outages beside a missing failover, has not held just because it did in other trials.
+func strength(p checker.Promise) (rank int) {
+	switch {
+	case p.Status == checker.Broken:
+		rank = 6
+	case p.Status == checker.Held:
+		rank = 2
+	case p.Named && !p.Required && !p.Unexercised:
+		rank = 4
+	}
 	if p.Required {
 		rank++
 	}

@@ -45,7 +45,7 @@ func TestBriefTextAndPageShowWitnesses(t *testing.T) {
 }
 
 func TestBriefTextOfACorrectSystem(t *testing.T) {
-	s := script{writesFrom: failover, readsFrom: failover, anonymous: true, failure: refuses}
+	s := script{writesFrom: takeover, readsFrom: takeover, anonymous: true, failure: refuses}
 	entry, _ := s.try(t)
 	text := compare(entry).briefText()
 	if strings.Contains(text, "A stale read") || strings.Contains(text, "A lost write") || !strings.Contains(text, "warning     the leader of store is unknown") {

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/failover"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
@@ -32,6 +33,9 @@ type Case struct {
 	// Decided counts the faults that the figures cover. Undecided has a reason for each of the others.
 	Decided   int      `json:"decided"`
 	Undecided []string `json:"undecided,omitempty"`
+	// NoFailover is for how long the majority was given to take over under such a fault, if it never did. The trial that
+	// measured the system may have waited longer than the case.
+	NoFailover time.Duration `json:"no_failover_ns,omitempty"`
 
 	// Reads and Writes are of all running nodes together. Each Uptime is nil if no client tried.
 	Reads          *Uptime `json:"reads,omitempty"`
@@ -121,6 +125,7 @@ func (k caseKey) title() string {
 // measureRuns sets the figures that need the histories, which it reads one at a time.
 func (s *System) measureRuns(runs []view.Cleaned) {
 	var held [][]string
+	standstills := xslices.FlatMap(xslices.Filter(runs, isMeasurement), standstillsOf)
 	for _, entry := range runs {
 		run, err := withHistory(entry.Unclean.Run)
 		if !isClockCase(entry) {
@@ -133,7 +138,7 @@ func (s *System) measureRuns(runs []view.Cleaned) {
 			s.NotTested = append(s.NotTested, "availability by time: "+view.Clean(err.Error(), 200))
 			continue
 		}
-		figures := measure.Run(run, entry.Unclean.Result)
+		figures := measure.Run(run, entry.Unclean.Result, standstills...)
 		if isClockCase(entry) {
 			s.addClockCase(figures, entry)
 			continue
@@ -154,6 +159,15 @@ func (s *System) measureRuns(runs []view.Cleaned) {
 	slices.SortStableFunc(s.Cases, func(a, b Case) int { return a.key().compare(b.key()) })
 }
 
+// standstillsOf returns the faults of a run under which no node took over.
+func standstillsOf(entry view.Cleaned) []failover.Standstill {
+	if entry.Result.NoFailover.What == "" {
+		return nil
+	}
+	run, _ := withHistory(entry.Unclean.Run) // Without operations it has none, and the cases stay undecided.
+	return failover.Standstills(run, history.WithMajority, 0)
+}
+
 // withHistory returns a copy of the run with its operations, or without them if there is an error.
 func withHistory(run *history.Run) (*history.Run, error) {
 	whole := *run
@@ -171,7 +185,7 @@ func withHistory(run *history.Run) (*history.Run, error) {
 	return &whole, nil
 }
 
-// isMeasurement reports whether the run measured its system before the comparison. It then counts only for the verdict.
+// isMeasurement reports whether the run measured its system before the comparison. It then gives no figures of its own.
 func isMeasurement(entry view.Cleaned) bool {
 	return slices.ContainsFunc(entry.Run.Events, func(e history.Event) bool { return e.Case == cases.Measurement })
 }
@@ -217,6 +231,7 @@ func (c *Case) sum() {
 	var anywhere, majority, minority []measure.Side
 	var lostSeconds []float64
 	for _, f := range decided {
+		c.NoFailover = max(c.NoFailover, f.Tried)
 		anywhere = append(anywhere, f.Anywhere)
 		majority = append(majority, f.Majority)
 		minority = append(minority, f.Minority)

@@ -232,7 +232,7 @@ func newSystemOf(tried Tried, runs []view.Cleaned) System {
 	if len(runs) == 0 {
 		return s
 	}
-	judged := s.withoutClockCase(runs)
+	judged := s.withoutClockCase(withoutMeasurement(runs))
 	s.Name, s.Claim, s.shown = judged[0].Name(), view.Admission(judged[0]), judged[0]
 	s.worst, s.Nodes = judged[0], len(judged[0].Run.Manifest.Nodes)
 	compared := slices.DeleteFunc(slices.Clone(judged), func(e view.Cleaned) bool { return isMeasurement(e) || isClockCase(e) })

@@ -40,7 +40,12 @@ func (c Comparison) banner() view.Banner {
 	if slices.ContainsFunc(c.Systems, func(s System) bool { return len(s.undecidedCases()) > 0 }) {
 		return view.NewBanner(checker.AsClaimed, "no system broke its claim (what it promises), but some cases are undecided")
 	}
-	return view.NewBanner(checker.AsClaimed, "every system kept its claim (what it promises)")
+	reason := "every system kept its claim (what it promises)"
+	stuck := xslices.FilterMap(c.Systems, func(s System) (string, bool) { return s.Name, len(s.casesWithoutFailover()) > 0 })
+	if len(stuck) > 0 {
+		reason += ", but " + view.Foremost(stuck, ", ") + " had no failover"
+	}
+	return view.NewBanner(checker.AsClaimed, reason)
 }
 
 // sentences describes each system in plain words.
@@ -95,12 +100,20 @@ func origin(entry view.Cleaned) string {
 	return ""
 }
 
-// reservation is a sentence that names the undecided cases, if there are any.
-func (s System) reservation() string {
-	if undecided := s.undecidedCases(); len(undecided) > 0 {
-		return " Undecided: " + strings.Join(undecided, "; ") + "."
+// reservation has sentences that name the cases without a failover, and the undecided ones.
+func (s System) reservation() (text string) {
+	if stuck := s.casesWithoutFailover(); len(stuck) > 0 {
+		titles := xslices.Map(stuck, func(c Case) string { return c.key().title() + " for " + tried(c.NoFailover) })
+		text = " It did not fail over: " + strings.Join(titles, "; ") + "."
 	}
-	return ""
+	if undecided := s.undecidedCases(); len(undecided) > 0 {
+		text += " Undecided: " + strings.Join(undecided, "; ") + "."
+	}
+	return text
+}
+
+func (s System) casesWithoutFailover() []Case {
+	return xslices.Filter(s.Cases, func(c Case) bool { return c.NoFailover > 0 })
 }
 
 // availabilityClause describes the minority side in the first decided partition, or else the faults phase.

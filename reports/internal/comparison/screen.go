@@ -47,6 +47,7 @@ func (r blockRow) gridRow() view.GridRow {
 	}
 	if r.key().single() {
 		row.Cells = xslices.Map([]*Uptime{r.MajorityReads, r.MajorityWrites, r.MinorityReads, r.MinorityWrites}, (*Uptime).inWords)
+		r.markNoFailover(row.Cells[:2])
 	} else {
 		row.Cells = []view.Cell{r.Reads.inPercent(), r.Writes.inPercent()}
 	}
@@ -60,6 +61,31 @@ func (r blockRow) gridRow() view.GridRow {
 		row.Notes = append(row.Notes, view.Foremost(view.CleanAll(stopped), ", ")+" stopped serving while other nodes on the same side went on")
 	}
 	return row
+}
+
+// markNoFailover adds the time that was tried to the majority's cells, if it never took over. What it served before it
+// missed the leader is no service.
+func (c Case) markNoFailover(cells []view.Cell) {
+	for i, u := range []*Uptime{c.MajorityReads, c.MajorityWrites} {
+		if c.NoFailover > 0 && u != nil && u.neverResumed() {
+			cells[i] = view.Cell{Text: "no (" + tried(c.NoFailover) + ")", Mood: bad}
+		}
+	}
+}
+
+// tried formats the length of a wait, of which a long one needs no fraction.
+func tried(d time.Duration) string {
+	if d < 10*time.Second {
+		return brief(d)
+	}
+	return fmt.Sprintf("%.0f s", d.Seconds())
+}
+
+func (u *Uptime) neverResumed() bool {
+	return !slices.ContainsFunc(u.services, func(s service.Timeline) bool {
+		course, _ := courseOf(s)
+		return course != never && course != ceased
+	})
 }
 
 // A course is how a side's service went during a fault.

@@ -78,6 +78,18 @@ func (c Comparison) lagPlots() []view.Plot {
 	})
 }
 
+// withoutMeasurement leaves out a measuring trial beside other runs, unless it alone has broken the claim.
+func withoutMeasurement(runs []view.Cleaned) []view.Cleaned {
+	failed := func(e view.Cleaned) bool { return e.Result.AsClaimed == checker.NotAsClaimed }
+	others := slices.DeleteFunc(slices.Clone(runs), isMeasurement)
+	comparedFailed := slices.ContainsFunc(others, func(e view.Cleaned) bool { return failed(e) && !isClockCase(e) })
+	measurementFailed := slices.ContainsFunc(runs, func(e view.Cleaned) bool { return failed(e) && isMeasurement(e) })
+	if len(others) == 0 || measurementFailed && !comparedFailed {
+		return runs
+	}
+	return others
+}
+
 // withoutClockCase returns the runs that count for the verdict. A clock case beside other runs does so only if those were
 // asked for clock faults and it has broken the claim. Otherwise a note says what it found.
 func (s *System) withoutClockCase(runs []view.Cleaned) []view.Cleaned {

@@ -44,15 +44,15 @@ func wantText(t *testing.T, c Comparison, wanted ...string) {
 	}
 }
 
-const failover = 1600 * ms
+const takeover = 1600 * ms
 
 var scripts = map[string]script{
-	"consensus":   {readsFrom: failover, writesFrom: failover},
-	"local reads": {writesFrom: failover, readsUntil: forever},
-	"lease":       {readsFrom: failover, writesFrom: failover, readsUntil: time.Second},
-	"split brain": {readsFrom: failover, writesFrom: failover, readsUntil: forever, writesUntil: forever},
+	"consensus":   {readsFrom: takeover, writesFrom: takeover},
+	"local reads": {writesFrom: takeover, readsUntil: forever},
+	"lease":       {readsFrom: takeover, writesFrom: takeover, readsUntil: time.Second},
+	"split brain": {readsFrom: takeover, writesFrom: takeover, readsUntil: forever, writesUntil: forever},
 	"steps down":  {readsFrom: 4 * time.Second, writesFrom: 4 * time.Second, readsUntil: forever, writesUntil: 3 * time.Second, lag: 300 * ms},
-	"killed":      {family: "kill", readsFrom: failover, writesFrom: failover, lag: 500 * ms, rejoins: time.Second},
+	"killed":      {family: "kill", readsFrom: takeover, writesFrom: takeover, lag: 500 * ms, rejoins: time.Second},
 }
 
 func TestFiguresMatchTheScript(t *testing.T) {
@@ -176,7 +176,7 @@ func TestScreenOfScripts(t *testing.T) {
 		"none expected":  {script: script{writesFrom: forever, noFailover: true}, want: []string{"store yes no no no 0 s 6.0 s none"}},
 		"leak":           {script: script{readsUntil: forever, writesUntil: forever, leaks: true}, want: []string{"undecided: clients reached"}},
 		"slow":           {script: script{slow: 150 * ms, anonymous: true}, want: []string{"store (a node) yes yes no no", "store has no leader"}},
-		"unknown leader": {script: script{writesFrom: failover, anonymous: true}, want: []string{"the leader of store is unknown"}},
+		"unknown leader": {script: script{writesFrom: takeover, anonymous: true}, want: []string{"the leader of store is unknown"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "no failover" {

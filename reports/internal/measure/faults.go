@@ -34,6 +34,8 @@ type Fault struct {
 	Victims string
 	// Undecided says why the figures would mislead, and what to change. It is empty if they are sound.
 	Undecided string
+	// Tried is for how long the majority has been given to fail over under such a fault, if it never did. It is zero otherwise.
+	Tried time.Duration
 
 	healed time.Duration
 	// parts has the same number for nodes that are connected, even if only through others or in one direction.

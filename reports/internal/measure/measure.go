@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/failover"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
@@ -37,11 +38,12 @@ type Side struct {
 	During, Around [len(serving.Classes)]service.Timeline
 }
 
-// Run measures a run whose history is not packed.
-func Run(run *history.Run, result checker.Result) Figures {
+// Run measures a run whose history is not packed. Earlier has the standstills of the trial that measured the system.
+func Run(run *history.Run, result checker.Result, earlier ...failover.Standstill) Figures {
 	phase := faultsPhase(run)
 	record, lags := service.Of(run), service.LagsOf(run)
 	data := newData(run, result)
+	standstills := slices.Concat(failover.Standstills(run, history.WithMajority, 0), earlier)
 	figures := Figures{Lags: lags, Faults: faultsOf(run, phase), Phase: Fault{Span: phase, Anywhere: Side{Nodes: run.Nodes()}}}
 	figures.Phase.Anywhere.measure(record, phase, phase)
 	for i := range figures.Faults {
@@ -59,6 +61,7 @@ func Run(run *history.Run, result checker.Result) Figures {
 			f.Undecided = unrecovered(run, record, Span{From: figures.Faults[i-1].healed, To: f.From - f.Event.Took})
 		}
 		f.Undecided = cmp.Or(f.Undecided, f.crossed(run, data), f.missingFailover(run, record))
+		f.decideWithout(standstills)
 	}
 	figures.Phase.Loss = data.attributeLosses(figures.Faults, result)
 	ctx, cancel := context.WithTimeout(context.Background(), witnessTime)

@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/failover"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
@@ -21,6 +22,9 @@ const (
 	Unrecovered = "the system had not recovered from the previous fault; raise --interval, --failover-timeout or go test's -timeout"
 )
 
+// stalledShare is the last part of a fault in which a majority that serves no updates shows that it has not failed over.
+const stalledShare = 0.25
+
 // missingFailover returns a reason if the majority needed a failover and the fault ended before one was seen.
 func (f *Fault) missingFailover(run *history.Run, record *service.Record) string {
 	family, updates := f.Event.Of(), record.Requests(serving.Updates, record.Nodes(), record.Load())
@@ -31,12 +35,29 @@ func (f *Fault) missingFailover(run *history.Run, record *service.Record) string
 	switch {
 	case !writes.Measured() && f.Role == cases.Leader:
 		return NoClients
-	case endsDown(writes, 0.25):
+	case endsDown(writes, stalledShare):
 		return NoFailover
 	case writes.Longest().Length() < service.Noticeable && f.keptLeader(run):
 		return NoFailover
 	}
 	return ""
+}
+
+// decideWithout accepts a fault's missing failover as its result, if the system has once failed to take over in the whole
+// failover timeout. There is then no time by which the fault could have been planned to outlast a failover.
+func (f *Fault) decideWithout(standstills []failover.Standstill) {
+	writes := f.Majority.During[serving.Updates]
+	whole := xslices.Filter(standstills, func(s failover.Standstill) bool { return s.Whole })
+	if f.Undecided != NoFailover || !endsDown(writes, stalledShare) || len(whole) == 0 {
+		return
+	}
+	f.Undecided = ""
+	f.Tried = writes.Longest().Length()
+	for _, s := range whole {
+		if s.Fault.Family == f.Event.Family {
+			f.Tried = max(f.Tried, s.Length())
+		}
+	}
 }
 
 // takesDependency reports whether the fault hit all nodes of a dependency, so that none was left to take over.

@@ -7,8 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"html/template"
 	"io"
 	"maps"
@@ -20,6 +18,9 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/statistics"
@@ -368,7 +369,7 @@ func Mood(result checker.Result) string {
 		return "bad"
 	case conformance == checker.Undecided:
 		return "undecided"
-	case result.Verdict == checker.Invalid:
+	case result.Verdict == checker.Invalid, result.NoFailover.What != "":
 		return "expected"
 	}
 	return "good"

@@ -1,0 +1,147 @@
+// Package failover finds the faults that took a minority away, and under which the other nodes did not take over. It
+// needs only the record of service, so the system does not have to name its leader.
+package failover
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/calm"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+)
+
+// DefaultTimeout is the default limit of a wait for a failover.
+const DefaultTimeout = 45 * time.Second
+
+// minFailures is the number of failed updates that show a standstill. Fewer may fail on old connections.
+const minFailures = 3
+
+// Timeout returns the failover timeout of a run.
+func Timeout(m history.Manifest) time.Duration { return cmp.Or(m.Timeouts.Failover, DefaultTimeout) }
+
+// A Standstill is a time until the end of a fault in which a minority was cut off, paused or down, and the other nodes
+// served no update.
+type Standstill struct {
+	service.Span
+	Fault incident.Incident
+	// ServedReads reports whether the other nodes went on serving reads.
+	ServedReads bool
+	// Partial means that the minority kept some of its links, as under a cut in one direction.
+	Partial bool
+	// Whole reports whether it lasted for the whole failover timeout.
+	Whole bool
+	// GaveUp says why the harness stopped waiting for a failover, if it did.
+	GaveUp string
+}
+
+// String returns a clause such as "the other nodes served nothing for 46.2 s while n1 was cut off".
+func (s Standstill) String() string {
+	what, verb, state := "nothing", "was", "paused"
+	if s.ServedReads {
+		what = "no updates"
+	}
+	if len(s.Fault.Nodes) > 1 {
+		verb = "were"
+	}
+	switch family := s.Fault.Of(); {
+	case s.Partial:
+		state = "partly cut off"
+	case family.Cuts:
+		state = "cut off"
+	case family.Ends:
+		state = "down"
+	}
+	return fmt.Sprintf("the other nodes served %s for %.1f s while %s %s %s", what, s.Length().Seconds(), plural.And(s.Fault.Nodes), verb, state)
+}
+
+// Standstills returns those that lasted for the failover timeout or longer than the bound, or at which the harness
+// stopped waiting. The longest comes first. A bound of zero is none.
+//
+// A system that declares that it has no failover has none, and neither has a load that may need all nodes. One that claims
+// to be available with a majority has said that it may stop under a partial partition, so those are left out.
+func Standstills(run *history.Run, claim history.Availability, bound time.Duration) (found []Standstill) {
+	if run.Manifest.NoFailover || run.History.Untimed || !showsFailovers(run) {
+		return nil
+	}
+	// The other nodes may serve for a moment before they miss the victims.
+	whole := Timeout(run.Manifest) * 9 / 10
+	matters := func(s Standstill) bool {
+		return s.Length() >= whole || bound > 0 && s.Length() > bound || s.GaveUp != ""
+	}
+	record := sync.OnceValue(func() *service.Record { return service.Of(run) })
+	for _, fault := range incident.Until(run.Events, history.Never) {
+		if !takesNodesAway(fault) {
+			continue
+		}
+		s := Standstill{Span: inForce(run, fault), Fault: fault}
+		s.GaveUp = gaveUp(run, s.Span)
+		if !matters(s) || !s.narrow(record()) || !matters(s) {
+			continue
+		}
+		late := secondHalf(s.Span)
+		s.Whole = s.Length() >= whole
+		s.Partial = !calm.HasMajority(run, late, history.WithMajority)
+		if !s.Partial || claim != history.WithMajority && calm.HasMajority(run, late, history.WithPartialPartitions) {
+			found = append(found, s)
+		}
+	}
+	slices.SortStableFunc(found, func(a, b Standstill) int { return cmp.Compare(b.Length(), a.Length()) })
+	return found
+}
+
+func showsFailovers(run *history.Run) bool {
+	if run.Manifest.Drivers != history.DrivenAlone {
+		return true
+	}
+	_, load := driverrun.AsRequests(run)
+	return load.Pinned
+}
+
+func takesNodesAway(f incident.Incident) bool {
+	family := f.Of()
+	return f.Type == history.Inject && len(f.Nodes) > 0 && (family.Away || family.Cuts) && !family.Instant
+}
+
+// inForce returns the time from the end of a fault's injection to the beginning of its healing.
+func inForce(run *history.Run, f incident.Incident) service.Span {
+	if f.Heal == nil {
+		return service.Span{From: f.Time, To: min(run.PhaseBegins(history.Recovery), service.LoadEnd(run))}
+	}
+	return service.Span{From: f.Time, To: f.Heal.Time - f.Heal.Took}
+}
+
+func gaveUp(run *history.Run, fault service.Span) string {
+	wait := xslices.Find(run.Events, func(e history.Event) bool {
+		inVain := e.Type == history.Waited && e.Detail == history.ForFailover && e.Reason != ""
+		return inVain && fault.Contains(e.Time-e.Took/2)
+	})
+	return wait.Reason
+}
+
+func secondHalf(s service.Span) service.Span {
+	return service.Span{From: s.From + s.Length()/2, To: s.To}
+}
+
+// narrow cuts the span down to the time after the other nodes' last update. It reports whether they were asked in vain
+// for most of that time, and that is most of the fault.
+func (s *Standstill) narrow(record *service.Record) bool {
+	others := xslices.Filter(record.Nodes(), func(node string) bool { return !slices.Contains(s.Fault.Nodes, node) })
+	if !record.Requests(serving.Updates, record.Nodes(), service.Span{To: s.From}).Served() {
+		return false
+	}
+	fault := s.Span
+	s.From = max(s.From, record.LastAnswer(serving.Updates, others, s.To))
+	s.ServedReads = record.LastAnswer(serving.Reads, others, s.To) > secondHalf(s.Span).From
+	failures := record.Requests(serving.Updates, others, s.Span).Count()
+	down := record.Timeline(serving.Updates, others, s.Span).Down()
+	return failures >= minFailures && down >= s.Length()/2 && s.Length() >= min(fault.Length()/2, DefaultTimeout)
+}

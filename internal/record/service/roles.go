@@ -1,0 +1,63 @@
+package service
+
+import (
+	"slices"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/serving"
+)
+
+// roles has what the warm-up has shown of a system's roles. They are not declared, so a way of not serving counts as a
+// role if some node showed it before the faults. A node may also refuse updates, as a demoted primary does, unless all
+// nodes like it accepted them.
+type roles struct {
+	replies  map[roleReply]bool
+	kinds    map[Scope]bool  // that some node did not serve
+	peers    map[string]bool // the nodes that have no primary among them
+	reliable map[Scope]bool  // the groups of which a node served nearly all requests
+}
+
+// explains reports whether a role may be why a node gives the reply to a group of requests.
+func (r roles) explains(s Scope, reply serving.Reply) bool {
+	if s.Group == Updates && r.peers[s.Node] {
+		return false
+	}
+	return r.replies[roleReply{s.Group, reply}] || s.Group == Updates && reply == serving.Refused
+}
+
+type roleReply struct {
+	group Group
+	reply serving.Reply
+}
+
+// EndWarmUp learns the system's roles from the operations so far. Declared has the nodes' declared roles, if any.
+func (l *Ledger) EndWarmUp(declared map[string]string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.roles = roles{map[roleReply]bool{}, map[Scope]bool{}, map[string]bool{}, map[Scope]bool{}}
+	for scope, e := range l.entries {
+		l.roles.reliable[scope] = e.steadiness.isReliable()
+	}
+	for _, kind := range l.kinds {
+		l.roles.kinds[kind] = l.neverServedAtSome(kind)
+	}
+	for _, node := range l.nodes {
+		alike := xslices.Filter(l.nodes, func(other string) bool { return declared[other] == declared[node] })
+		l.roles.peers[node] = l.acceptSideBySide(l.nodes) || l.acceptSideBySide(alike)
+		for _, s := range []Scope{{node, Reads, ""}, {node, Updates, ""}} {
+			if e := l.find(s); e.answers == 0 && l.around(s).answers > 0 {
+				l.roles.replies[roleReply{s.Group, e.last.Reply}] = true
+			}
+		}
+	}
+	delete(l.roles.replies, roleReply{Reads, serving.TimedOut}) // no role lets reads hang
+}
+
+// acceptSideBySide reports whether several nodes all accept updates. One that refuses the keys of other shards does not.
+func (l *Ledger) acceptSideBySide(nodes []string) bool {
+	const answersPerRefusal, fewestAnswers = 10, 3
+	return len(nodes) > 1 && !slices.ContainsFunc(nodes, func(node string) bool {
+		e := l.find(Scope{node, Updates, ""})
+		return e.answers < max(fewestAnswers, answersPerRefusal*e.refusals)
+	})
+}
