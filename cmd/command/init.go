@@ -52,6 +52,7 @@ That file does not run until each <REPLACE> in it has been edited.`,
 			if !known {
 				return badFlag("claim", fmt.Sprintf("%q", claim), "must be one of %s", strings.Join(scaffold.ClaimNames(), ", "))
 			}
+			options.ClaimChosen = command.Flags().Changed("claim")
 			if command.Flags().Changed("image") {
 				options.Go = true
 				if !imageName.MatchString(options.Image) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
@@ -100,7 +101,7 @@ func TestCustomInitCommandTakesPrecedence(t *testing.T) {
 
 func TestInitWritesTheChosenClaim(t *testing.T) {
 	for claim, want := range map[string]string{
-		"consensus":            "",
+		"consensus":            "linearizable, unavailable for at most 15s",
 		"asynchronous-primary": "linearizable when healthy, loses at most 5s",
 		"last writer wins":     "last writer wins, converges",
 	} {
@@ -109,6 +110,9 @@ func TestInitWritesTheChosenClaim(t *testing.T) {
 		target, err := fromfile.Target("faulttest/store.yaml")
 		if got := strings.Join(target.Claim.Guarantees, ", "); err != nil || got != want {
 			t.Errorf("%s: guarantees %q, error %v: %s", claim, got, err, stderr)
+		}
+		if failsOver := claim == "consensus"; target.NoFailover == failsOver || (target.Claim.Available == history.WithMajority) != failsOver {
+			t.Errorf("%s: NoFailover is %t, and Available %q", claim, target.NoFailover, target.Claim.Available)
 		}
 	}
 	if code, _, stderr := Execute("init", "other", "--claim", "fast"); code != exitUsage || !strings.Contains(stderr, "consensus") {

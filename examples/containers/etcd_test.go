@@ -18,6 +18,7 @@ import (
 func TestEtcd(t *testing.T) {
 	rashomontest.Run(t, rashomontest.System{
 		Name: "etcd", Nodes: 3, Faults: "partition,clock", Dial: dialEtcd,
+		Available: "majority", Guarantees: []string{"linearizable", "unavailable for at most 15s"},
 		Containers: containers.Nodes(func(n rashomontest.Node) []testcontainers.ContainerCustomizer {
 			return []testcontainers.ContainerCustomizer{
 				testcontainers.WithImage("quay.io/coreos/etcd:v3.5.21"),

@@ -14,6 +14,7 @@ var syncs = flag.Bool("sync", true, "sync the journal after each write")
 func system() rashomontest.System {
 	return rashomontest.System{
 		Name: "library", Nodes: 3, Faults: "partition,kill,powerloss", LeaderOnly: true,
+		Available: "majority", Guarantees: []string{"linearizable", "unavailable for at most 15s"},
 		Main: func(n rashomontest.Node) error { return serve(n, *syncs) },
 		Dial: func(_ context.Context, address string) (rashomontest.Client, error) {
 			return client{newEndpoint(address)}, nil

@@ -35,8 +35,9 @@ type Options struct {
 	Go bool
 	// Image makes the Go test run this container image instead of a placeholder.
 	Image string
-	// Claim is what the test's system promises.
-	Claim Claim
+	// Claim is what the test's system promises. ClaimChosen means that it is not just the default.
+	Claim       Claim
+	ClaimChosen bool
 	// Rashomon is the version of Rashomon that the test and the workflow use.
 	Rashomon Source
 	// Progress receives a line before each slow step.
@@ -100,6 +101,9 @@ func Write(ctx context.Context, options Options) (_ Result, err error) {
 		if s.Rashomon.Version == "" {
 			s.note("This is a development build, so the workflow installs the latest published Rashomon instead.")
 		}
+	}
+	if s.Image == "" && s.PlaceholderClaim().NeedsFailover() {
+		s.note("The placeholder has no failover, so it breaks this claim until you replace it with your system.")
 	}
 	if err == nil {
 		err = s.writeWorkflow(ctx)
