@@ -51,6 +51,7 @@ func (r Result) recordedGuarantees(claim policy.Policy) (promises Promises) {
 		p.Required = p.Required || f.Inapplicable != "" && !checksOthers
 		if p.Status == Broken && r.AsClaimed != NotAsClaimed || p.Status == NotChecked && r.AsClaimed == AsClaimed {
 			p.Required = false
+			p.Unexercised = p.Status == NotChecked
 		}
 		promises = append(promises, p)
 	}

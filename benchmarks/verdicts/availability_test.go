@@ -80,7 +80,7 @@ var availabilityCells = map[string]availabilityCell{
 	"none under a one-way cut": {forwarder: forwarder{failover: forever, namesLeader: true}, faults: "partition:leader-deaf", want: pass, says: append(noFailover, "n1 was partly cut off")},
 	"none without a majority":  {forwarder: stuck, faults: "kill:n1,n2:for=50s", want: pass, omits: "no failover"},
 
-	"all fail":           {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(95 %) failed"}},
+	"nearly all fail":    {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(95 %) failed"}},
 	"nine in ten fail":   {forwarder: forwarder{failing: 18}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(90 %) failed"}},
 	"writes fail":        {forwarder: forwarder{failing: 19, onlyWrites: true}, faults: "partition:n3:reset", want: fail, says: []string{"nearly all updates"}},
 	"fail until restart": {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset,kill:n2", seed: 2, want: fail, says: []string{"n2 did not recover within 1m0s"}},
@@ -164,7 +164,10 @@ func (c availabilityCell) trial(t *testing.T) harness.Trial {
 }
 
 func (f forwarder) target(name string) harness.Target {
-	s := &runningForwarder{forwarder: f, leader: nodes[n1], heard: map[[2]string]time.Time{}, ran: map[string]time.Time{}, values: map[string]int64{}, envs: map[string]cluster.Env{}}
+	s := &runningForwarder{
+		forwarder: f, leader: nodes[n1], envs: map[string]cluster.Env{}, heard: map[[2]string]time.Time{}, ran: map[string]time.Time{},
+		requests: map[bool]int{}, values: map[string]int64{},
+	}
 	target := harness.Target{
 		Name:    name,
 		Program: func(cluster.Place) cluster.Program { return cluster.Program{Run: s.serve} },
@@ -193,7 +196,7 @@ type runningForwarder struct {
 	envs     map[string]cluster.Env  // of the nodes that run
 	damaged  time.Time               // when a node first missed another
 	repaired bool                    // by a restart of n2
-	requests int                     // that n2 may have failed
+	requests map[bool]int            // the writes and the reads that n2 may have failed
 	values   map[string]int64
 }
 
@@ -312,8 +315,8 @@ func (s *runningForwarder) refusal(node string, writes bool) error {
 	case s.heals > 0 && time.Since(s.damaged) > s.heals:
 		return nil
 	}
-	s.requests++
-	if s.requests*s.failing%20 < s.failing { // evenly spread
+	s.requests[writes]++
+	if s.requests[writes]*s.failing%20 < s.failing { // evenly spread
 		return errors.New("use of a closed connection")
 	}
 	return nil

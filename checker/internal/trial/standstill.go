@@ -52,5 +52,9 @@ func (s standstill) warnings(m history.Manifest) []string {
 	if !s.Whole {
 		return []string{fmt.Sprintf("No failover was seen: %s, and then the wait ended (%s). %s", s, s.GaveUp, policy.FailoverAdvice(m))}
 	}
-	return []string{fmt.Sprintf("No node took over from %s on. %s", sentence.Seconds(s.From), policy.FailoverAdvice(m))}
+	limit := ""
+	if s.GaveUp != "" {
+		limit = ": " + s.GaveUp
+	}
+	return []string{fmt.Sprintf("No node took over from %s on%s. %s", sentence.Seconds(s.From), limit, policy.FailoverAdvice(m))}
 }

@@ -53,10 +53,15 @@ func (w *Waiter) Undecided(next history.Event) bool {
 	return w.Ledger.KindFails(w.Load.Serving(), provenFailures)
 }
 
-// keepsFaltering reports whether a node has failed most requests since some time in the span, and still does without a fault.
+// keepsFaltering reports whether a node has failed most requests since some time in the span, and still does. Frequent faults
+// explain that, unless it has failed again after the last one, when the cluster served.
 func (w *Waiter) keepsFaltering(node cluster.Node, began service.Span) bool {
-	lapse, found := w.Ledger.Faltering(node, max(w.Load.Situation.LastHealed(), began.From))
-	return found && lapse.Falters < began.To && w.isStillAsked(lapse)
+	lapse, found := w.Ledger.Faltering(node, began.From)
+	if !found || !lapse.Intermittent || lapse.Falters >= began.To || !w.isStillAsked(lapse) {
+		return false
+	}
+	healed := w.Load.Situation.LastHealed()
+	return lapse.Last.From > healed && w.Ledger.Served(service.Scope{Group: lapse.Group}, healed)
 }
 
 // Watch records when restarted nodes are up, because an outage counts only from then. Under a bound on outages, it also

@@ -10,7 +10,7 @@ import (
 
 func TestEvidenceCountsForItsOwnWorkload(t *testing.T) {
 	trial := func(converges, enough checker.PromiseStatus) checker.Promises {
-		return checker.Promises{{Name: "converges", Named: true, Status: converges}, {Name: claims.TestedEnough, Required: true, Status: enough}}
+		return checker.Promises{{Name: "converges", Named: true, Status: converges, Unexercised: converges == checker.NotChecked}, {Name: claims.TestedEnough, Required: true, Status: enough}}
 	}
 	tally := workloadTally{}
 	tally.add("register", 1, trial(checker.NotChecked, checker.Held))

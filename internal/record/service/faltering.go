@@ -125,7 +125,7 @@ func (l *Ledger) faltering(node string, since time.Duration) (Lapse, bool) {
 		if l.leaderOnly || !l.roles.reliable[scope] || e.steadiness.falters == 0 || e.answered() < since {
 			continue
 		}
-		comebacks := e.steadiness.comebacksSince(since)
+		comebacks := e.steadiness.comebacksSince(max(since, e.steadiness.falters))
 		if comebacks <= 1 && e.steadiness.streak >= cleanAnswers {
 			continue
 		}
@@ -136,6 +136,7 @@ func (l *Ledger) faltering(node string, since time.Duration) (Lapse, bool) {
 		}
 		lapse.State = NotServed
 		lapse.Falters = e.steadiness.falters
+		lapse.Intermittent = comebacks >= minComebacks
 		return lapse, true
 	}
 	return Lapse{}, false

@@ -23,6 +23,8 @@ type Lapse struct {
 	NeverDemoted bool
 	// Falters is since when the node has failed most of these requests, although it has served some. It is zero otherwise.
 	Falters time.Duration
+	// Intermittent reports whether its answers and failures have alternated. A node that has just come back may falter without that.
+	Intermittent bool
 }
 
 // HealthMode is the Mode of an Unserved event about a node whose health check fails, or whose ports stay closed.
