@@ -73,6 +73,7 @@ func (w *Waiter) Watch(ctx context.Context) {
 		pause = min(pause, max(bound/probesPerBound, listening.Probe))
 	}
 	defer w.Load.Calibration.Ease(false)
+	defer w.Nodes.watchReopening(ctx)()
 	timesOut := func(l service.Lapse) bool {
 		return l.Kind == "" && l.State == service.NotServed && l.Last.Reply == serving.TimedOut
 	}

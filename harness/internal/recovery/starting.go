@@ -93,6 +93,9 @@ func (n *Nodes) probe(ctx context.Context, nodes []cluster.Node) map[cluster.Nod
 	concurrently.Do(nodes, func(node cluster.Node) {
 		began, starting := n.Load.Recorder.Now(), n.isStarting(node)
 		err := n.check(ctx, node)
+		if starting && err == nil {
+			n.noteReopened(node)
+		}
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		listened, surveyed := n.before[node]
@@ -100,9 +103,6 @@ func (n *Nodes) probe(ctx context.Context, nodes []cluster.Node) map[cluster.Nod
 			down[node] = err
 		} else if starting && ctx.Err() == nil && n.Load.Situation.Restarted(node) <= began {
 			n.up[node] = began
-			if err == nil && !slices.Contains(n.reopened, node) {
-				n.reopened = append(n.reopened, node)
-			}
 			n.Load.Recorder.Event(history.Event{Type: history.Listens, Nodes: []cluster.Node{node}})
 		}
 	})
@@ -136,17 +136,6 @@ func (n *Nodes) owesHealth(node cluster.Node) bool {
 	defer n.mu.Unlock()
 	hasStandby := n.Health(node) == nil && slices.ContainsFunc(group, func(peer cluster.Node) bool { return !n.before[peer] })
 	return n.before[node] && !hasStandby && n.mustServe(node)
-}
-
-// mayStayClosed reports whether a node that is down for this reason may have had its port only for being set up. It takes no
-// requests of clients, and no node of its role has opened a port after a restart.
-func (n *Nodes) mayStayClosed(node cluster.Node, why error) bool {
-	if !errors.Is(why, errClosed) || n.Topology.Serves(node) {
-		return false
-	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return len(n.Topology.With(n.Topology.Roles[node], n.reopened)) == 0
 }
 
 func (n *Nodes) runs(node cluster.Node) bool { return n.Load.Members.State(node) == cluster.Running }
