@@ -140,9 +140,13 @@ func allCells() []cell {
 	for _, l := range []load{command, function} {
 		cells = append(cells, plain(single, l, cached), plain(worker, l, cached))
 		for _, d := range []defect{oneNode, oneCured, slow} {
-			c := plain(replicas, l, d)
+			c := plain(dependency, l, d)
 			c.spread = true
 			cells = append(cells, c)
+			if d != oneCured { // Without a store, parallel runs stay at one node until the check.
+				c.topology = replicas
+				cells = append(cells, c)
+			}
 		}
 	}
 	return cells

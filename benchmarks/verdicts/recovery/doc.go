@@ -38,6 +38,9 @@
 // defect never triggered. All loads must get the same verdict, with one exception from the manual: a load that is not
 // spread may miss a cured defect of one node, if that node recorded at most one request meanwhile.
 //
+// TestEndings has the cells about the end of a trial, against testdata/depot: a check that consumes what it reads, replicas
+// that must get no writes before it, nodes whose ports stay closed, and what the final restart may cure or cause.
+//
 // The full tier simulates a sample, with the patched runtime. The nightly tier simulates every cell, runs a sample in
 // the worlds process, netns and docker, and tries check-target on a client that has only locks. All need linux/amd64.
 // To run some cells with another seed, and keep their run directories:

@@ -101,13 +101,19 @@ func newRunner(t *testing.T, world string) runner {
 // buildService returns the executable, whose directory is also the build context of its image.
 func buildService(t *testing.T) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "service")
-	compiler := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-ldflags=-w", "-o", path, servicePackage)
+	path := buildProgram(t, servicePackage)
+	write(t, filepath.Dir(path), "Dockerfile", "FROM scratch\nCOPY service /service\n")
+	return path
+}
+
+func buildProgram(t *testing.T, pkg string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), filepath.Base(pkg))
+	compiler := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-ldflags=-w", "-o", path, pkg)
 	compiler.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if output, err := compiler.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
-	write(t, filepath.Dir(path), "Dockerfile", "FROM scratch\nCOPY service /service\n")
 	return path
 }
 

@@ -85,7 +85,7 @@ func (c cell) truth(t *testing.T, dir string) (shortest truth) {
 			continue
 		case found.manner != c.defect.Manner:
 			t.Fatalf("the defect of %s never triggered", node)
-		case len(found.servedBefore) < len(wire.Requests):
+		case len(found.servedBefore) < len(wire.Requests) && !c.staysAtOneNode():
 			t.Fatalf("before its defect, %s served only %v", node, found.servedBefore)
 		case found.manner == wire.Waits && found.lasted < longPartition+2*c.bound:
 			t.Fatalf("%s waited only %v for TCP, which needs no allowance", node, found.lasted)
@@ -101,8 +101,13 @@ func (c cell) truth(t *testing.T, dir string) (shortest truth) {
 	return shortest
 }
 
-// mayMiss reports whether a defect was cured before the load had to observe it. By "Quick loads" in drivers.md, a load
-// that is not spread leaves a node after one failure.
+// staysAtOneNode reports whether the load visits the other nodes only after the check, by "Which nodes a load uses" in drivers.md.
+func (c cell) staysAtOneNode() bool {
+	return (c.load == command || c.load == function) && len(c.stores) == 0 && len(c.servers) > 1
+}
+
+// mayMiss reports whether a defect was cured before the load had to observe it. By drivers.md, a load that is not spread
+// leaves a node after one failure.
 func (c cell) mayMiss(found truth) bool {
 	serial := (c.load == command || c.load == function) && !c.spread
 	return serial && c.defect.oneNode && found.lasted != forever && found.unserved <= 1

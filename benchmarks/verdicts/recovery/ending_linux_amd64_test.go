@@ -1,0 +1,108 @@
+package recovery
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/testtier"
+)
+
+// An ending is a cell about the end of a trial: the check, the visit of the other nodes, or the final restart.
+type ending struct {
+	behavior string // of testdata/depot
+	nodes    int    // by default 3
+	roles    []object
+	parallel int
+	client   bool // instead of drivers
+	keys     object
+	nemesis  string
+	once     bool   // whether there is only one fault, which with this seed spares some nodes
+	want     string // the start of the verdict's line
+	says     string
+}
+
+var (
+	overStore      = []object{{"name": "store", "count": 1, "dependency": true}, {"name": "server", "count": 2, "serves": true}}
+	primaryAndRest = []object{{"name": "primary", "count": 1}, {"name": "replica", "count": 2}}
+	withHelper     = []object{{"name": "store", "count": 1, "serves": true}, {"name": "helper", "count": 1}}
+	jobs           = object{"claims": object{"guarantees": []string{"at least once within 5s"}}}
+	supervised     = object{"restart": "on-failure"}
+)
+
+var endings = map[string]ending{
+	"drained/correct":   {roles: overStore, nemesis: "kill:n3", want: "PASS"},
+	"drained/duplicate": {behavior: "twice", roles: overStore, nemesis: "kill:n3", want: "FAIL", says: "check failed"},
+
+	"replicas/writable":          {behavior: "local", nemesis: "kill:n3", want: "PASS"},
+	"replicas/writable,parallel": {behavior: "local", parallel: 3, nemesis: "kill:n3", want: "PASS", says: "races between nodes"},
+	"replicas/writable,roles":    {behavior: "local", roles: primaryAndRest, nemesis: "kill:n3", want: "PASS"},
+	"replicas/read-only":         {behavior: "read-only", nemesis: "kill:n3", want: "PASS", says: "not tried at each node"},
+	"peers/correct":              {nemesis: "kill:n3", want: "PASS"},
+	"peers/one-hangs":            {behavior: "hangs", nemesis: "kill:n3", want: "FAIL", says: "n3 did not recover"},
+	"peers/the-other-refuses":    {behavior: "refuses", nodes: 2, nemesis: "kill:n2", want: "FAIL", says: "n2 did not recover"},
+
+	"helper/set-up-port": {behavior: "set-up", nodes: 2, roles: withHelper, nemesis: "kill:n2", want: "PASS", says: "n2 may not have recovered"},
+	"helper/locks-up":    {behavior: "locks-up", nodes: 2, roles: withHelper, nemesis: "kill:n2", want: "FAIL", says: "n2 was up before"},
+	"peers/never-listen": {behavior: "set-up", nemesis: "kill:n3", want: "FAIL", says: "n3 was up before"},
+
+	"final-restart/jobs":         {client: true, nodes: 1, keys: jobs, nemesis: "kill", want: "PASS"},
+	"final-restart/stuck-jobs":   {behavior: "sweeps", client: true, nodes: 1, keys: jobs, nemesis: "kill", want: "FAIL", says: "never done"},
+	"final-restart/joins":        {behavior: "joins", client: true, keys: supervised, nemesis: "kill", once: true, want: "PASS", says: "restarted"},
+	"final-restart/unsupervised": {behavior: "joins", client: true, nemesis: "kill", once: true, want: "FAIL", says: "node crashed"},
+	"final-restart/gives-up":     {behavior: "gives-up", client: true, keys: supervised, nemesis: "kill", once: true, want: "FAIL"},
+}
+
+func TestEndings(t *testing.T) {
+	testtier.Nightly(t, "builds the command for the simulation")
+	binary, err := overlay.Binary(t.Context(), rebuild.Command, nil)
+	must(t, err)
+	depot := buildProgram(t, "./testdata/depot")
+	for name, e := range endings {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			run := exec.CommandContext(t.Context(), binary, "run", targetFile, "--world=sim", "--seed=1")
+			run.Dir = t.ArtifactDir()
+			run.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
+			write(t, run.Dir, targetFile, encode(e.file(depot)))
+			output, _ := run.CombinedOutput() // The verdict's line says more than the status.
+			text := strings.Join(strings.Fields(string(output)), " ")
+			if !strings.Contains(string(output), "\n"+e.want) || !strings.Contains(text, e.says) {
+				t.Errorf("want %s and %q, got:\n%s", e.want, e.says, output)
+			}
+		})
+	}
+}
+
+func (e ending) file(depot string) object {
+	trial := object{"nodes": cmp.Or(e.nodes, 3), "nemesis": e.nemesis, "rate": 10, "duration": "8s", "interval": "2s"}
+	trial["start-timeout"] = "20s"
+	trial["settle-timeout"] = "10s"
+	if e.once {
+		trial["duration"] = "2s"
+		trial["interval"] = "3s"
+	}
+	file := object{
+		"name":     "depot",
+		"failover": false,
+		"program":  []string{depot, "node", "{{.Node}}", "{{.Listen}}", "{{.Peers.n1}}", cmp.Or(e.behavior, "plain")},
+		"trial":    trial,
+	}
+	if e.roles != nil {
+		file["roles"] = e.roles
+	}
+	if e.client {
+		file["client"] = object{"add": object{"http": "POST /add/{{.Value}}"}, "read-all": object{"http": "POST /all"}}
+	} else {
+		load := step(depot, "load")
+		load["parallel"] = max(e.parallel, 1)
+		file["drivers"] = object{"load": load, "check": step(depot, "check")}
+	}
+	maps.Copy(file, e.keys)
+	return file
+}
