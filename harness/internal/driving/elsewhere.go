@@ -33,7 +33,7 @@ func (r *Runner) chooseNodes(ctx context.Context) {
 
 // sharesData reports whether a write may go to any serving node, as far as that is known without trying one.
 func (r *Runner) sharesData(ctx context.Context) bool {
-	if r.Limits.Claim.Available() == history.OnEveryNode {
+	if policy := r.Limits.Claim; policy.Available() == history.OnEveryNode {
 		return true
 	}
 	return frontStore(r.Topology, r.Serving(), r.links(ctx), r.Companions)
