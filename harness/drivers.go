@@ -86,7 +86,7 @@ func (r *run) prepareDrivers(ctx context.Context) (err error) {
 	r.drivers, err = driving.New(ctx, r.Target.Drivers, driving.Config{
 		Cluster: clientSide{r.members}, Serving: r.members.Serving, Guard: r.guard, Secrets: r.secrets, Dir: r.files, Tally: r.tally,
 		Seed: r.Seed, Random: random(r.Seed, driversStream), Rate: r.Rate, LeaderOnly: r.Target.LeaderOnly, Logf: r.tell,
-		Topology: r.layout.Topology, Companions: len(r.Target.Services.Companions) > 0,
+		Topology: r.layout.Topology, Companions: len(r.Target.Services.Companions) > 0, EveryNode: r.policy().Available() == history.OnEveryNode,
 		Limits: r.limits(), Recovery: r.Recovery, Bound: r.policy().Bound(guarantee.LongFault),
 	})
 	if err == nil {

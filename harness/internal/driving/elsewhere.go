@@ -33,10 +33,7 @@ func (r *Runner) chooseNodes(ctx context.Context) {
 
 // sharesData reports whether a write may go to any serving node, as far as that is known without trying one.
 func (r *Runner) sharesData(ctx context.Context) bool {
-	if policy := r.Limits.Claim; policy.Available() == history.OnEveryNode {
-		return true
-	}
-	return frontStore(r.Topology, r.Serving(), r.links(ctx), r.Companions)
+	return r.EveryNode || frontStore(r.Topology, r.Serving(), r.links(ctx), r.Companions)
 }
 
 // frontStore reports whether the servers are alike and keep their data elsewhere. Replicas of each other would have exchanged

@@ -50,6 +50,8 @@ type Config struct {
 	Rate float64
 	// LeaderOnly means that a load may fail at all nodes but one.
 	LeaderOnly bool
+	// EveryNode means that the system claims to serve at any node, whatever happens to the others.
+	EveryNode bool
 	// Topology has the nodes' roles. Companions means that other services run beside the nodes.
 	Topology   topology.Topology
 	Companions bool
