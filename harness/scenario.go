@@ -24,6 +24,8 @@ type scenario interface {
 	Load(Workload, drivers.OwnWrites) Workload
 	// Idles reports whether the workers, of which there is then one at each node, issue nothing during the steps.
 	Idles() bool
+	// HasOwnClients reports whether the steps have taken an address, and so may have sent requests that are not recorded.
+	HasOwnClients() bool
 }
 
 var errStepsEnded = errors.New("the scenario has ended")

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
@@ -52,7 +53,19 @@ func (r *run) tryWritesAfterSteps(ctx context.Context) {
 	r.writable = r.tryWrites(ctx, unproven)
 	if r.load.LeaderOnly && r.writable.accepting > 0 {
 		r.writable = nil
+	} else if r.stepsMayHaveMadeReplicas() {
+		reason := fmt.Sprintf("whether %s should accept writes, because the scenario's own clients may have set up replication",
+			plural.And(r.writable.refusing))
+		r.recorder.Event(history.Event{Type: history.Trouble, Reason: reason})
+		r.writable = nil
 	}
+}
+
+// stepsMayHaveMadeReplicas reports whether one node is left that accepts writes, and unrecorded requests can have chosen it.
+// A fresh cluster then says nothing about the roles. Servers in front of a dependency have none.
+func (r *run) stepsMayHaveMadeReplicas() bool {
+	onePrimary := r.writable.accepting == 1 && len(r.writable.refusing) > 0
+	return onePrimary && len(r.layout.Dependencies) == 0 && r.Nemesis.(scenario).HasOwnClients()
 }
 
 // tryWrites writes at some of the serving nodes, of which the others are known to accept writes. It tries again for a while,

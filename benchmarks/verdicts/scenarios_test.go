@@ -122,6 +122,8 @@ func writeAndFault(s script) { s.write("n1", 1); s.fault() }
 
 func readAndFault(s script) { s.read("n1"); s.fault() }
 
+func replicateAndFault(s script) { s.Address("n2"); writeAndFault(s) }
+
 func countKeys(s script) { s.write("n1", 1); s.wantKeys(1); s.fault() }
 
 func failOnce(s script) {
@@ -157,6 +159,7 @@ var scenarioCells = map[string]struct {
 
 	"fixed primary":             {primaries(errReplica, "n1", "n1"), writeAndFault, "", pass, "no violations", 1},
 	"demoted primary":           {primaries(errReplica, "n1", "n2"), writeAndFault, "", pass, "no violations", 1},
+	"steps make replicas":       {afterFault(errReplica, "n2", "n3"), replicateAndFault, "", pass, "may have set up replication", 1},
 	"never writable":            {primaries(errReplica, "", ""), readAndFault, "", pass, "no violations", 1},
 	"refuses Rashomon's keys":   {refuseOwnKeys, writeAndFault, "", pass, "they refuse the keys rashomon.*", 2},
 	"counts keys":               {acceptAll, countKeys, "", pass, "no violations", 1},

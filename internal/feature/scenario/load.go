@@ -35,6 +35,7 @@ type load struct {
 	beside     bool
 	ownWrites  drivers.OwnWrites
 	stepsEnded atomic.Bool
+	ownClients atomic.Bool // whether a step has taken an address
 
 	mu     sync.Mutex
 	keys   []string // of the steps

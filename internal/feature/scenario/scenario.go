@@ -83,6 +83,9 @@ func (s *Scenario) Replay([]history.Event) (harness.Nemesis, error) { return s, 
 // Idles reports whether the workers wait during the steps.
 func (s *Scenario) Idles() bool { return !s.Beside }
 
+// HasOwnClients reports whether the steps of the present trial have taken the address of a node.
+func (s *Scenario) HasOwnClients() bool { return s.load.ownClients.Load() }
+
 // Load returns the source of the workers' operations in a new trial.
 func (s *Scenario) Load(workload harness.Workload, writes drivers.OwnWrites) harness.Workload {
 	s.load = &load{Workload: workload, beside: s.Beside, ownWrites: writes}

@@ -126,6 +126,7 @@ func (r *Run) Nodes(roles ...string) []cluster.Node {
 func (r *Run) Address(name string) string {
 	node := r.begin("Address(%s)", name).one(name)
 	r.count(driverrun.Addresses)
+	r.scenario.load.ownClients.Store(true)
 	return r.driver.Cluster.ClientAddress(node, "")
 }
 
