@@ -223,6 +223,9 @@ func (r *run) calibrate(ctx context.Context) error {
 // faults runs the faults phase, and returns a function that heals the faults.
 func (r *run) faults(ctx, clean context.Context) (heal func() error) {
 	r.begin(history.Faults)
+	if r.drivers != nil {
+		r.drivers.Ledger.EndWarmUp(nil)
+	}
 	began := r.recorder.Now()
 	r.pacer.start(began, r.leaders, r.source)
 	heal = func() error { return nil }

@@ -16,7 +16,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/compare"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -31,6 +33,7 @@ type forwarder struct {
 	// From the first fault until it is restarted or heals has passed, n2 fails so many of twenty requests, or of twenty writes.
 	failing    int
 	onlyWrites bool
+	everywhere bool // as n2
 	heals      time.Duration
 	// With replicas, only the leader accepts writes.
 	replicas bool
@@ -50,10 +53,12 @@ type availabilityCell struct {
 	faults     string
 	claim      history.Claim
 	noFailover bool
-	seed       uint64
-	want       checker.Conformance
-	says       []string
-	omits      string
+	// parallel, if positive, replaces the clients by a load with so many runs at a time.
+	parallel int
+	seed     uint64
+	want     checker.Conformance
+	says     []string
+	omits    string
 }
 
 var (
@@ -80,15 +85,19 @@ var availabilityCells = map[string]availabilityCell{
 	"none under a one-way cut": {forwarder: forwarder{failover: forever, namesLeader: true}, faults: "partition:leader-deaf", want: pass, says: append(noFailover, "n1 was partly cut off")},
 	"none without a majority":  {forwarder: stuck, faults: "kill:n1,n2:for=50s", want: pass, omits: "no failover"},
 
-	"nearly all fail":    {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(95 %) failed"}},
-	"nine in ten fail":   {forwarder: forwarder{failing: 18}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(90 %) failed"}},
-	"writes fail":        {forwarder: forwarder{failing: 19, onlyWrites: true}, faults: "partition:n3:reset", want: fail, says: []string{"nearly all updates"}},
-	"fail until restart": {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset,kill:n2", seed: 2, want: fail, says: []string{"n2 did not recover within 1m0s"}},
-	"half fail":          {forwarder: forwarder{failing: 10}, faults: "partition:n3:reset", want: pass, says: []string{"n2 may not have recovered"}},
-	"fail for a while":   {forwarder: forwarder{failing: 19, heals: 50 * time.Second}, faults: "partition:n3:reset", want: pass, omits: "recover"},
-	"demoted primary":    {forwarder: forwarder{replicas: true, namesLeader: true}, faults: "partition:leader", want: pass, omits: "recover"},
-	"dead shard":         {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", want: fail, says: []string{"no node served updates of k"}},
-	"dead shard, seed 2": {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", seed: 2, want: fail, says: []string{"no node served updates of k"}},
+	"nearly all fail":      {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(95 %) failed"}},
+	"nine in ten fail":     {forwarder: forwarder{failing: 18}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(90 %) failed"}},
+	"writes fail":          {forwarder: forwarder{failing: 19, onlyWrites: true}, faults: "partition:n3:reset", want: fail, says: []string{"nearly all updates"}},
+	"fail until restart":   {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset,kill:n2", seed: 2, want: fail, says: []string{"n2 did not recover within 1m0s"}},
+	"half fail":            {forwarder: forwarder{failing: 10}, faults: "partition:n3:reset", want: pass, says: []string{"n2 may not have recovered"}},
+	"nearly all runs fail": {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", parallel: 1, want: fail, says: []string{"n2 did not recover"}},
+	"runs fail everywhere": {forwarder: forwarder{failing: 19, everywhere: true}, faults: "partition:n3:reset", parallel: 3, want: fail, says: []string{"did not recover"}},
+	"runs recover":         {forwarder: forwarder{failing: 19, everywhere: true, heals: 50 * time.Second}, faults: "partition:n3:reset", parallel: 3, want: pass, omits: "recover"},
+	"no failover for runs": {forwarder: stuck, faults: "kill:n1", parallel: 1, want: pass, says: []string{"no failover"}},
+	"fail for a while":     {forwarder: forwarder{failing: 19, heals: 50 * time.Second}, faults: "partition:n3:reset", want: pass, omits: "recover"},
+	"demoted primary":      {forwarder: forwarder{replicas: true, namesLeader: true}, faults: "partition:leader", want: pass, omits: "recover"},
+	"dead shard":           {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", want: fail, says: []string{"no node served updates of k"}},
+	"dead shard, seed 2":   {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", seed: 2, want: fail, says: []string{"no node served updates of k"}},
 }
 
 func TestAvailability(t *testing.T) {
@@ -157,10 +166,29 @@ func (c availabilityCell) trial(t *testing.T) harness.Trial {
 	}
 	target := c.target("forwarder")
 	target.Claim, target.NoFailover = c.claim, c.noFailover
+	var workload harness.Workload = workloads.Register{}
+	if c.parallel > 0 {
+		target.Drivers = drivers.Pair{Load: loadOf(target), Parallel: c.parallel}.Plan
+		workload, _ = workloads.ByName(driverrun.Workload)
+	}
 	return harness.Trial{
-		Target: target, World: sim.World(), Workload: workloads.Register{}, Nemesis: faults,
+		Target: target, World: sim.World(), Workload: workload, Nemesis: faults,
 		Nodes: len(nodes), Rate: 60, Seed: cmp.Or(c.seed, 1), Dir: t.TempDir(),
 	}
+}
+
+// loadOf returns a driver that connects to its node, and writes once.
+func loadOf(target harness.Target) *drivers.Driver {
+	return &drivers.Driver{Name: "load", Timeout: time.Second, Run: func(ctx context.Context, call drivers.Call) error {
+		conn, err := call.Cluster.Dial(ctx, call.Cluster.ClientAddress(call.Node, ""))
+		if err != nil {
+			return err
+		}
+		_, _ = conn.Read(make([]byte, 1))
+		_ = conn.Close()
+		client, _ := target.Open(ctx, call.Cluster, call.Node)
+		return client.(forwarderClient).Write(ctx, "k1", int64(call.Number))
+	}}
 }
 
 func (f forwarder) target(name string) harness.Target {
@@ -310,7 +338,7 @@ func (s *runningForwarder) refusal(node string, writes bool) error {
 	switch {
 	case s.replicas && writes && node != s.leader:
 		return errors.New("read-only replica")
-	case node != nodes[n2] || s.damaged.IsZero() || s.repaired || s.onlyWrites && !writes:
+	case node != nodes[n2] && !s.everywhere, s.onlyWrites && !writes, s.damaged.IsZero(), s.repaired:
 		return nil
 	case s.heals > 0 && time.Since(s.damaged) > s.heals:
 		return nil

@@ -1,8 +1,8 @@
 package trial
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -13,19 +13,37 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
+// lateShares returns the shares of the second half of a span, or of all of it where that half has few requests.
+func lateShares(run *history.Run, span service.Span) []service.Share {
+	const few = 60
+	late := service.SharesOf(run, service.Span{From: span.From + span.Length()/2, To: span.To})
+	return xslices.Map(service.SharesOf(run, span), func(whole service.Share) service.Share {
+		if share := shareOf(late, whole.Scope); share.Requests >= few {
+			return share
+		}
+		return whole
+	})
+}
+
+func shareOf(shares []service.Share, scope service.Scope) service.Share {
+	return xslices.Find(shares, func(s service.Share) bool { return s.Scope == scope })
+}
+
 // checkShares checks the nodes that had served a few requests, and failed the others, when the harness stopped waiting.
 func (r *recovery) checkShares(lapses []service.Lapse) {
-	shares := service.SharesOf(r.run, service.Span{From: r.late(), To: r.wait.Time})
 	for _, l := range lapses {
-		share := xslices.Find(shares, func(s service.Share) bool { return s.Scope == l.Scope })
-		if l.Falters == 0 || share.Requests < minUnanswered {
+		if l.Falters == 0 {
+			continue
+		}
+		share := shareOf(lateShares(r.run, service.Span{From: r.since, To: r.wait.Time}), l.Scope)
+		if share.Requests < minUnanswered {
 			continue
 		}
 		stopped := share.Failures == share.Requests
 		if !stopped && !share.Unrecovered() {
 			continue
 		}
-		text := fmt.Sprintf("%s did not recover%s: %s", l.Node, r.when(), describeShare(share, "it"))
+		text := fmt.Sprintf("%s did not recover%s: %s", cmp.Or(l.Node, "The system"), r.when(), describeShare(share, "it"))
 		mayBeRole := stopped && l.Last.Reply == serving.Refused
 		if mayBeRole || r.excused(l.Node) {
 			r.gaps = append(r.gaps, text+".")
@@ -47,31 +65,34 @@ func longFaltering(run *history.Run, window service.Span, limit time.Duration) (
 	ledger := service.LedgerOf(run, window.To)
 	share := xslices.Find(service.SharesOf(run, last), func(s service.Share) bool {
 		lapse, falters := ledger.Faltering(s.Node, window.From)
-		return falters && lapse.Falters <= last.From && s.Unrecovered()
+		return falters && lapse.Falters <= last.From && s.Unrecovered() && s.Degraded()
 	})
 	return share, share.Requests > 0
 }
 
 // degradedNodes warns of a node that still failed many requests when the load ended. The harness does not wait for it,
 // so it may only have been slow to recover.
-func degradedNodes(run *history.Run) []string {
+func (r *recovery) degradedNodes() []string {
+	run := r.run
 	healed, end := run.Healed(), service.LoadEnd(run)
-	if run.Manifest.LeaderOnly || healed >= end {
+	if healed >= end || len(r.violations) > 0 {
 		return nil
 	}
-	late := service.Span{From: healed + (end-healed)/2, To: end}
-	if !unansweredSince(run, late.From) {
+	if !unansweredSince(run, healed+(end-healed)/2) {
 		return nil
 	}
-	wait, _ := lastUnserved(run, "")
-	degraded := xslices.Filter(service.SharesOf(run, late), func(s service.Share) bool {
-		reported := s.Unrecovered() && slices.Contains(wait.Nodes, s.Node)
-		return s.Degraded() && !reported
-	})
+	degraded := xslices.Filter(lateShares(run, service.Span{From: healed, To: end}), service.Share.Degraded)
 	if len(degraded) == 0 {
 		return nil
 	}
 	nodes := xslices.Distinct(xslices.Map(degraded, func(s service.Share) string { return s.Node }))
+	if nodes[0] == "" {
+		nodes = []string{"The system"}
+	}
+	subject := "it"
+	if len(nodes) > 1 {
+		subject = nodes[0]
+	}
 	return []string{fmt.Sprintf("%s may not have recovered: %s. A longer --recovery shows whether that lasts.",
-		plural.And(nodes), describeShare(degraded[0], nodes[0]))}
+		plural.And(nodes), describeShare(degraded[0], subject))}
 }

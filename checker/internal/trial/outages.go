@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -52,7 +53,7 @@ func (r *recovery) checkOutages() {
 		}
 		if share, found := longFaltering(run, w.Within(service.Span{To: end}), limit); found && w.To < end {
 			add("", w.To-1, fmt.Sprintf("%s did not recover within %v, while all nodes were running and all links were up: %s",
-				share.Node, limit, describeShare(share, "it")))
+				cmp.Or(share.Node, "The system"), limit, describeShare(share, "it")))
 			return
 		}
 	}

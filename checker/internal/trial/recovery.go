@@ -71,10 +71,10 @@ func recoveryOf(run *history.Run, wait history.Event) *recovery {
 	}
 	if r.waited() { // The final reads would hide that the other kinds were still being asked for.
 		awaited := service.LedgerOf(run, wait.Time).Lapses(xslices.Filter(nodes, r.awaited), r.since)
+		r.checkShares(awaited)
 		for _, lapse := range awaited {
 			r.checkKind(lapse)
 		}
-		r.checkShares(awaited)
 	}
 	return r
 }
@@ -194,7 +194,7 @@ func (r *recovery) checkGroup(l service.Lapse) {
 
 // checkKind checks one kind of request, or one driver, that has kept failing.
 func (r *recovery) checkKind(l service.Lapse) {
-	if l.Kind == "" || l.State != service.NotServed {
+	if l.Kind == "" || l.State != service.NotServed || l.Falters > 0 {
 		return
 	}
 	if text := describeKind(l, r.when()); !l.ServedBefore || r.excused(l.Node) {

@@ -27,6 +27,7 @@ type Findings struct {
 	Unrecovered bool
 
 	standstill standstill
+	degraded   []string // warnings
 }
 
 // NoFailover returns the longest outage in which a minority was away for the whole failover timeout, or zero.
@@ -46,6 +47,7 @@ func Check(whole *history.Run) (f Findings) {
 	}
 	for _, r := range loads {
 		r.checkOutages()
+		f.degraded = append(f.degraded, r.degradedNodes()...)
 	}
 	ended := exitsOf(whole)
 	for _, e := range eventsOf(run, history.Unserved) {
@@ -115,7 +117,7 @@ func (f Findings) Warnings(run *history.Run, s statistics.Statistics) []string {
 		failovers = shortFaults(run, s)
 	}
 	return slices.Concat(
-		forcedStopWarning(run), failovers, unservedFaults(run), degradedNodes(run), fewAnswers(run, s), stalls(run),
+		forcedStopWarning(run), failovers, unservedFaults(run), f.degraded, fewAnswers(run, s), stalls(run),
 		bypassed(run, s), neverCame(run, s), livenessWarnings(run), rivals(run), conflicts(run), unconfirmed(run),
 	)
 }

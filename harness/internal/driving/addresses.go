@@ -78,7 +78,9 @@ func (r *Runner) failures(node cluster.Node) int {
 func (r *Runner) unvisited(nodes []cluster.Node) []cluster.Node {
 	return xslices.Filter(nodes, func(node cluster.Node) bool {
 		status := r.Ledger.Status(service.Scope{Node: node, Group: service.Any}, time.Duration(r.healedAt.Load()))
-		return r.Everywhere && node != r.home() && (status.State != service.Served || status.Failures > 0)
+		_, falters := r.Ledger.Faltering(node, time.Duration(r.healedAt.Load()))
+		recovered := status.State == service.Served && status.Failures == 0 && !falters
+		return r.Everywhere && node != r.home() && !recovered
 	})
 }
 

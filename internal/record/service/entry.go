@@ -16,7 +16,7 @@ type entry struct {
 	server                      string
 	failures                    []time.Duration // after served, sorted
 	last, refusal               Failure
-	steadiness                  steadiness // of a group
+	steadiness                  steadiness // of a group at a node, or of a quick load
 
 	// These compare the failures with the requests around them; see Ledger.around.
 	aroundServed              time.Duration // at the last failure

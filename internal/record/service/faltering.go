@@ -101,17 +101,21 @@ func (s *steadiness) fail(at time.Duration) {
 	}
 }
 
-func (s *steadiness) isReliable() bool {
-	return s.answers >= max(fewestReliable, answersPerFailure*s.failures)
+func (s *steadiness) isReliable(of Scope) bool {
+	fewest := fewestReliable
+	if of.Group == Runs { // One run stands for many requests.
+		fewest = 1
+	}
+	return s.answers >= max(fewest, answersPerFailure*s.failures)
 }
 
 func (s *steadiness) comebacksSince(since time.Duration) int {
 	return xslices.Count(s.comebacks, func(at time.Duration) bool { return at >= since })
 }
 
-// Faltering returns the reads or the updates of a node that served nearly all of them before the faults, has served some
-// since the given time, and fails most. The node may have become a replica instead, if it now serves none in a way that
-// a role explains.
+// Faltering returns the reads, the updates or the runs of a node that served nearly all of them before the faults, has served
+// some since the given time, and fails most. The node may have become a replica instead, if it now serves none in a way that
+// a role explains. The node "" stands for the runs of a load at whichever node it used.
 func (l *Ledger) Faltering(node string, since time.Duration) (Lapse, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -119,10 +123,9 @@ func (l *Ledger) Faltering(node string, since time.Duration) (Lapse, bool) {
 }
 
 func (l *Ledger) faltering(node string, since time.Duration) (Lapse, bool) {
-	for _, group := range []Group{Reads, Updates, Others} {
-		scope := Scope{node, group, ""}
+	for _, scope := range l.steadyScopes(node) {
 		e := l.find(scope)
-		if l.leaderOnly || !l.roles.reliable[scope] || e.steadiness.falters == 0 || e.answered() < since {
+		if !l.roles.isReliable(scope) || e.steadiness.falters == 0 || e.answered() < since {
 			continue
 		}
 		comebacks := e.steadiness.comebacksSince(max(since, e.steadiness.falters))
@@ -140,4 +143,17 @@ func (l *Ledger) faltering(node string, since time.Duration) (Lapse, bool) {
 		return lapse, true
 	}
 	return Lapse{}, false
+}
+
+// steadyScopes returns the scopes of a node that have to be steady.
+func (l *Ledger) steadyScopes(node string) (scopes []Scope) {
+	for _, kind := range l.kinds {
+		if kind.Group == Runs {
+			scopes = append(scopes, Scope{node, Runs, kind.Kind})
+		}
+	}
+	if node == "" || l.leaderOnly {
+		return scopes
+	}
+	return append(scopes, Scope{node, Reads, ""}, Scope{node, Updates, ""}, Scope{node, Others, ""})
 }

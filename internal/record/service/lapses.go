@@ -57,6 +57,9 @@ func (l *Ledger) Lapses(nodes []string, since time.Duration) (all []Lapse) {
 			all = append(all, lapse)
 		}
 	}
+	if lapse, found := l.faltering("", since); found {
+		all = append(all, lapse)
+	}
 	for _, kind := range l.kinds {
 		everywhere, found := l.kindLapse(kind, since)
 		if found {

@@ -178,9 +178,20 @@ func (l *Ledger) observeRun(run driverrun.Run) {
 		if worked {
 			e.answers++
 		}
+		if run.Quick && !run.Checks {
+			e.steadiness.note(run.Invoke, requestOfRun(run))
+		}
 		run.Error = run.Problem()
 		e.note(&run.Operation, serving.Failed, run.Succeeded(), &noRequests)
 	}
+}
+
+// requestOfRun classifies a run, which fails as a whole and in one way.
+func requestOfRun(run driverrun.Run) serving.Request {
+	if run.Succeeded() {
+		return serving.Request{Node: run.Server(), Class: serving.Updates, Outcome: serving.Served}
+	}
+	return serving.Request{Node: run.Server(), Class: serving.Updates, Reply: serving.Failed}
 }
 
 func groupOf(class serving.Class) Group {

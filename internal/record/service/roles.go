@@ -17,6 +17,15 @@ type roles struct {
 	reliable map[Scope]bool  // the groups of which a node served nearly all requests
 }
 
+// isReliable reports whether nearly all of a scope's requests were served before the faults. A load may not have run at every
+// node by then, so its runs count together.
+func (r roles) isReliable(s Scope) bool {
+	if s.Group == Runs {
+		s.Node = ""
+	}
+	return r.reliable[s]
+}
+
 // explains reports whether a role may be why a node gives the reply to a group of requests.
 func (r roles) explains(s Scope, reply serving.Reply) bool {
 	if s.Group == Updates && r.peers[s.Node] {
@@ -36,7 +45,7 @@ func (l *Ledger) EndWarmUp(declared map[string]string) {
 	defer l.mu.Unlock()
 	l.roles = roles{map[roleReply]bool{}, map[Scope]bool{}, map[string]bool{}, map[Scope]bool{}}
 	for scope, e := range l.entries {
-		l.roles.reliable[scope] = e.steadiness.isReliable()
+		l.roles.reliable[scope] = e.steadiness.isReliable(scope)
 	}
 	for _, kind := range l.kinds {
 		l.roles.kinds[kind] = l.neverServedAtSome(kind)

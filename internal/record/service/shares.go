@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
@@ -32,15 +34,16 @@ type Share struct {
 // Failed returns the share of the requests that failed, from 0 to 1.
 func (s Share) Failed() float64 { return float64(s.Failures) / float64(max(s.Requests, 1)) }
 
-// Unrecovered reports whether nearly all requests failed, although some were served.
-func (s Share) Unrecovered() bool { return s.persists() && s.Failed() >= unrecoveredShare }
+// Unrecovered reports whether nearly all requests failed.
+func (s Share) Unrecovered() bool {
+	return s.Requests >= fewestForShare && s.Failed() >= unrecoveredShare
+}
 
-// Degraded reports whether many requests failed, although others were served.
-func (s Share) Degraded() bool { return s.persists() && s.Failed() >= degradedShare }
-
-// persists reports whether answers and failures alternated until the end, unlike in an outage that began or ended.
-func (s Share) persists() bool {
-	return s.Requests >= fewestForShare && s.Comebacks >= minComebacks && s.Requests-s.lastFailure < steadyStreak
+// Degraded reports whether many requests failed, and answers and failures alternated until the end, unlike in an outage that
+// began or ended.
+func (s Share) Degraded() bool {
+	alternated := s.Comebacks >= minComebacks && s.Requests-s.lastFailure < steadyStreak
+	return s.Requests >= fewestForShare && alternated && s.Failed() >= degradedShare
 }
 
 // SharesOf returns the share of each group at each node that served nearly all of its requests before the faults.
@@ -50,21 +53,40 @@ func SharesOf(run *history.Run, span Span) (all []Share) {
 	ledger := LedgerOf(&ordered, run.PhaseBegins(history.Faults))
 	shares := map[Scope]*Share{}
 	for o := range ordered.History.Each() {
-		request, sent := serving.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
-		scope := Scope{request.Node, groupOf(request.Class), ""}
-		if !sent || !span.Contains(o.Invoke) || !ledger.roles.reliable[scope] || !showsSteadiness(o, request) {
+		if !span.Contains(o.Invoke) {
 			continue
 		}
-		if shares[scope] == nil {
-			shares[scope] = &Share{Scope: scope, Span: span}
+		request, scopes := steadyScopesOf(o, run.Manifest)
+		for _, scope := range xslices.Filter(scopes, ledger.roles.isReliable) {
+			if shares[scope] == nil {
+				shares[scope] = &Share{Scope: scope, Span: span}
+			}
+			shares[scope].add(o, request)
 		}
-		shares[scope].add(o, request)
 	}
 	for _, share := range shares {
 		all = append(all, *share)
 	}
-	slices.SortFunc(all, func(a, b Share) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Group, b.Group)) })
+	slices.SortFunc(all, func(a, b Share) int {
+		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Kind, b.Kind))
+	})
 	return all
+}
+
+// steadyScopesOf returns the scopes for whose steadiness an operation counts.
+func steadyScopesOf(o *history.Operation, m history.Manifest) (serving.Request, []Scope) {
+	if run, driven := driverrun.Of(*o); driven {
+		scopes := []Scope{{"", Runs, history.Kind(run.Key)}}
+		if run.Everywhere {
+			scopes = append(scopes, Scope{run.Server(), Runs, history.Kind(run.Key)})
+		}
+		return requestOfRun(run), scopes
+	}
+	request, sent := serving.RequestOf(o, m.Kinds, m.Timeout)
+	if !sent || m.LeaderOnly || !showsSteadiness(o, request) {
+		return request, nil
+	}
+	return request, []Scope{{request.Node, groupOf(request.Class), ""}}
 }
 
 func (s *Share) add(o *history.Operation, request serving.Request) {
