@@ -39,6 +39,8 @@ type forwarder struct {
 	replicas bool
 	// With deadShard, writes to half of the keys hang from the first fault on, although the first ones take effect.
 	deadShard bool
+	// From the first fault on, each request takes latency.
+	latency time.Duration
 }
 
 const (
@@ -85,19 +87,20 @@ var availabilityCells = map[string]availabilityCell{
 	"none under a one-way cut": {forwarder: forwarder{failover: forever, namesLeader: true}, faults: "partition:leader-deaf", want: pass, says: append(noFailover, "n1 was partly cut off")},
 	"none without a majority":  {forwarder: stuck, faults: "kill:n1,n2:for=50s", want: pass, omits: "no failover"},
 
-	"nearly all fail":      {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(95 %) failed"}},
-	"nine in ten fail":     {forwarder: forwarder{failing: 18}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(90 %) failed"}},
-	"writes fail":          {forwarder: forwarder{failing: 19, onlyWrites: true}, faults: "partition:n3:reset", want: fail, says: []string{"nearly all updates"}},
-	"fail until restart":   {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset,kill:n2", seed: 2, want: fail, says: []string{"n2 did not recover within 1m0s"}},
-	"half fail":            {forwarder: forwarder{failing: 10}, faults: "partition:n3:reset", want: pass, says: []string{"n2 may not have recovered"}},
-	"nearly all runs fail": {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", parallel: 1, want: fail, says: []string{"n2 did not recover"}},
-	"runs fail everywhere": {forwarder: forwarder{failing: 19, everywhere: true}, faults: "partition:n3:reset", parallel: 3, want: fail, says: []string{"did not recover"}},
-	"runs recover":         {forwarder: forwarder{failing: 19, everywhere: true, heals: 50 * time.Second}, faults: "partition:n3:reset", parallel: 3, want: pass, omits: "recover"},
-	"no failover for runs": {forwarder: stuck, faults: "kill:n1", parallel: 1, want: pass, says: []string{"no failover"}},
-	"fail for a while":     {forwarder: forwarder{failing: 19, heals: 50 * time.Second}, faults: "partition:n3:reset", want: pass, omits: "recover"},
-	"demoted primary":      {forwarder: forwarder{replicas: true, namesLeader: true}, faults: "partition:leader", want: pass, omits: "recover"},
-	"dead shard":           {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", want: fail, says: []string{"no node served updates of k"}},
-	"dead shard, seed 2":   {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", seed: 2, want: fail, says: []string{"no node served updates of k"}},
+	"nearly all fail":         {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(95 %) failed"}},
+	"nine in ten fail":        {forwarder: forwarder{failing: 18}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(90 %) failed"}},
+	"writes fail":             {forwarder: forwarder{failing: 19, onlyWrites: true}, faults: "partition:n3:reset", want: fail, says: []string{"nearly all updates"}},
+	"fail until restart":      {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset,kill:n2", seed: 2, want: fail, says: []string{"n2 did not recover within 1m0s"}},
+	"half fail":               {forwarder: forwarder{failing: 10}, faults: "partition:n3:reset", want: pass, says: []string{"n2 may not have recovered"}},
+	"nearly all runs fail":    {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", parallel: 1, want: fail, says: []string{"n2 did not recover"}},
+	"runs fail everywhere":    {forwarder: forwarder{failing: 19, everywhere: true}, faults: "partition:n3:reset", parallel: 3, want: fail, says: []string{"did not recover"}},
+	"runs recover":            {forwarder: forwarder{failing: 19, everywhere: true, heals: 50 * time.Second}, faults: "partition:n3:reset", parallel: 3, want: pass, omits: "recover"},
+	"no failover for runs":    {forwarder: stuck, faults: "kill:n1", parallel: 1, want: pass, says: []string{"no failover"}},
+	"fail for a while":        {forwarder: forwarder{failing: 19, heals: 50 * time.Second}, faults: "partition:n3:reset", want: pass, omits: "recover"},
+	"slower than the timeout": {forwarder: forwarder{latency: 400 * time.Millisecond}, faults: "partition:n3:reset,kill:n3", want: pass, omits: "not recover"},
+	"demoted primary":         {forwarder: forwarder{replicas: true, namesLeader: true}, faults: "partition:leader", want: pass, omits: "recover"},
+	"dead shard":              {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", want: fail, says: []string{"no node served updates of k"}},
+	"dead shard, seed 2":      {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", seed: 2, want: fail, says: []string{"no node served updates of k"}},
 }
 
 func TestAvailability(t *testing.T) {
@@ -290,7 +293,16 @@ func (s *runningForwarder) reaches(ctx context.Context, node, peer string) bool 
 // forward returns an error unless the node reaches the leader, and that a quorum.
 func (s *runningForwarder) forward(ctx context.Context, node string) error {
 	var leader string
-	s.locked(func() { leader = s.leader })
+	var latency time.Duration
+	s.locked(func() {
+		leader = s.leader
+		if !s.damaged.IsZero() {
+			latency = s.latency
+		}
+	})
+	if err := sleep(ctx, latency); err != nil {
+		return err
+	}
 	confirms := func(peer string) bool { return peer != leader && s.reaches(ctx, leader, peer) }
 	if s.reaches(ctx, node, leader) && (node != leader || slices.ContainsFunc(nodes[:], confirms)) {
 		return nil

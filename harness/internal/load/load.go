@@ -88,6 +88,7 @@ type Load struct {
 	counts     counts
 	waiting    waiters
 	keys       failingKeys
+	slowKinds  sync.Map // of history.Kind; see noteLatency
 	routes     routes
 	unrecorded atomic.Bool    // whether operations stay out of the history; it changes only between rounds
 	withheld   atomic.Uint64  // the bits of the share of the rate that is not offered for now

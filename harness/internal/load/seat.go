@@ -44,12 +44,27 @@ type seat struct {
 
 func (s *seat) observes() bool { return s.index >= len(s.load.ownSeats()) }
 
-// callTimeout returns the timeout of an operation's try-th attempt. An observer keeps its pace while the others wait longer.
-func (s *seat) callTimeout(try int) time.Duration {
-	if s.observes() {
+// callTimeout returns the timeout of a round's next attempt. An observer keeps its pace while the others wait longer, unless
+// only those get answers. Its failures would then make a slow system look like one that fails most requests.
+func (s *seat) callTimeout(r *Round) time.Duration {
+	if s.observes() && !s.load.isSlow(r.operation.Kind) {
 		return s.load.Calibration.Timeout()
 	}
-	return s.load.Calibration.CallTimeout(try)
+	return s.load.Calibration.CallTimeout(r.try)
+}
+
+func (l *Load) isSlow(kind history.Kind) bool {
+	_, slow := l.slowKinds.Load(kind)
+	return slow
+}
+
+// noteLatency remembers whether the last answer to a kind of operation came only after the ordinary timeout.
+func (l *Load) noteLatency(answered *history.Operation) {
+	if answered.Complete-answered.Invoke > l.Calibration.Timeout() {
+		l.slowKinds.Store(answered.Kind, true)
+	} else if l.isSlow(answered.Kind) {
+		l.slowKinds.Delete(answered.Kind)
+	}
 }
 
 // run continues the round until its generator or context ends, or nothing more can be recorded. It calls
@@ -68,7 +83,7 @@ func (s *seat) run(r *Round, last *history.Operation) {
 	r.timer = time.NewTimer(0)
 	defer r.timer.Stop()
 	for s.next(r, last) {
-		c := &call{seat: s, round: r, timeout: s.callTimeout(r.try)}
+		c := &call{seat: s, round: r, timeout: s.callTimeout(r)}
 		calling = true
 		if !c.run() {
 			return // another goroutine has taken over
@@ -215,6 +230,7 @@ func (s *seat) complete(operation *history.Operation) {
 	request, sent := serving.RequestOf(operation, kinds, s.load.Calibration.Timeout())
 	if sent && request.Reply == serving.Answered {
 		s.answered = operation.Invoke
+		s.load.noteLatency(operation)
 	}
 	s.load.Ledger.Observe(operation, kinds, s.load.Calibration.Timeout())
 	if kinds.OfOperation(operation).Changed(operation) {

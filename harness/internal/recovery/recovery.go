@@ -167,7 +167,9 @@ func (w *Waiter) Await(ctx context.Context, healed time.Duration) {
 			} else if keysFail || waited > narrowed+startingProbe {
 				w.Load.Throttle(keyWaitLoad)
 			}
-			if !keysFail {
+			if keysFail { // The timeout stays at what the other keys needed. A longer one would block the observers.
+				w.Load.Calibration.Relax(narrowed)
+			} else {
 				w.Load.Calibration.Relax(waited)
 			}
 		}
