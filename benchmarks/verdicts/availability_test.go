@@ -37,6 +37,8 @@ type forwarder struct {
 	heals      time.Duration
 	// With replicas, only the leader accepts writes.
 	replicas bool
+	// With leaderOnly, the other nodes refuse reads too.
+	leaderOnly bool
 	// With deadShard, writes to half of the keys hang from the first fault on, although the first ones take effect.
 	deadShard bool
 	// From the first fault on, each request takes latency.
@@ -98,6 +100,8 @@ var availabilityCells = map[string]availabilityCell{
 	"no failover for runs":    {forwarder: stuck, faults: "kill:n1", parallel: 1, want: pass, says: []string{"no failover"}},
 	"fail for a while":        {forwarder: forwarder{failing: 19, heals: 50 * time.Second}, faults: "partition:n3:reset", want: pass, omits: "recover"},
 	"slower than the timeout": {forwarder: forwarder{latency: 400 * time.Millisecond}, faults: "partition:n3:reset,kill:n3", want: pass, omits: "not recover"},
+	"only leader, fails":      {forwarder: forwarder{failing: 19, everywhere: true, leaderOnly: true}, faults: "partition:n3:reset", want: fail, says: []string{"n1 did not recover"}},
+	"only leader, changes":    {forwarder: forwarder{leaderOnly: true, namesLeader: true}, faults: "partition,kill", want: pass, omits: "recover"},
 	"demoted primary":         {forwarder: forwarder{replicas: true, namesLeader: true}, faults: "partition:leader", want: pass, omits: "recover"},
 	"dead shard":              {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", want: fail, says: []string{"no node served updates of k"}},
 	"dead shard, seed 2":      {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", seed: 2, want: fail, says: []string{"no node served updates of k"}},
@@ -200,9 +204,10 @@ func (f forwarder) target(name string) harness.Target {
 		requests: map[bool]int{}, values: map[string]int64{},
 	}
 	target := harness.Target{
-		Name:    name,
-		Program: func(cluster.Place) cluster.Program { return cluster.Program{Run: s.serve} },
-		Ready:   func(ctx context.Context, _ cluster.Cluster) error { return sleep(ctx, suspectAfter) },
+		Name:       name,
+		LeaderOnly: f.leaderOnly,
+		Program:    func(cluster.Place) cluster.Program { return cluster.Program{Run: s.serve} },
+		Ready:      func(ctx context.Context, _ cluster.Cluster) error { return sleep(ctx, suspectAfter) },
 		Open: func(_ context.Context, _ cluster.Cluster, node cluster.Node) (harness.Client, error) {
 			return forwarderClient{s, node}, nil
 		},
@@ -348,7 +353,7 @@ func (s *runningForwarder) tick(self string) {
 // refusal returns why a node does not serve a request, or nil.
 func (s *runningForwarder) refusal(node string, writes bool) error {
 	switch {
-	case s.replicas && writes && node != s.leader:
+	case node != s.leader && (s.leaderOnly || s.replicas && writes):
 		return errors.New("read-only replica")
 	case node != nodes[n2] && !s.everywhere, s.onlyWrites && !writes, s.damaged.IsZero(), s.repaired:
 		return nil

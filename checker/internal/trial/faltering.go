@@ -40,7 +40,8 @@ func (r *recovery) checkShares(lapses []service.Lapse) {
 			continue
 		}
 		stopped := share.Failures == share.Requests
-		if !stopped && !share.Unrecovered() {
+		keepsFailing := l.Intermittent && share.Unrecovered() // Otherwise it may have come back at the last moment.
+		if !stopped && !keepsFailing {
 			continue
 		}
 		text := fmt.Sprintf("%s did not recover%s: %s", cmp.Or(l.Node, "The system"), r.when(), describeShare(share, "it"))
@@ -65,7 +66,8 @@ func longFaltering(run *history.Run, window service.Span, limit time.Duration) (
 	ledger := service.LedgerOf(run, window.To)
 	share := xslices.Find(service.SharesOf(run, last), func(s service.Share) bool {
 		lapse, falters := ledger.Faltering(s.Node, window.From)
-		return falters && lapse.Falters <= last.From && s.Unrecovered() && s.Degraded()
+		throughout := falters && lapse.Falters <= last.From
+		return throughout && s.Unrecovered() && s.Degraded()
 	})
 	return share, share.Requests > 0
 }

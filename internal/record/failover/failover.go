@@ -75,7 +75,8 @@ func Standstills(run *history.Run, claim history.Availability, bound time.Durati
 	// The other nodes may serve for a moment before they miss the victims.
 	whole := Timeout(run.Manifest) * 9 / 10
 	matters := func(s Standstill) bool {
-		return s.Length() >= whole || bound > 0 && s.Length() > bound || s.GaveUp != ""
+		exceedsBound := bound > 0 && s.Length() > bound
+		return s.Length() >= whole || exceedsBound || s.GaveUp != ""
 	}
 	record := sync.OnceValue(func() *service.Record { return service.Of(run) })
 	for _, fault := range incident.Until(run.Events, history.Never) {
@@ -108,7 +109,8 @@ func showsFailovers(run *history.Run) bool {
 
 func takesNodesAway(f incident.Incident) bool {
 	family := f.Of()
-	return f.Type == history.Inject && len(f.Nodes) > 0 && (family.Away || family.Cuts) && !family.Instant
+	removes := (family.Away || family.Cuts) && !family.Instant
+	return removes && f.Type == history.Inject && len(f.Nodes) > 0
 }
 
 // inForce returns the time from the end of a fault's injection to the beginning of its healing.

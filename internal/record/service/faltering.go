@@ -134,7 +134,8 @@ func (l *Ledger) faltering(node string, since time.Duration) (Lapse, bool) {
 		}
 		lapse := l.lapse(scope, since)
 		stopped := comebacks < minComebacks || len(e.failures) >= stoppedAfter
-		if stopped && l.roles.explains(scope, lapse.Last.Reply) {
+		mayFollow := l.leaderOnly && node != ""
+		if stopped && (mayFollow || l.roles.explains(scope, lapse.Last.Reply)) {
 			continue
 		}
 		lapse.State = NotServed
@@ -152,7 +153,7 @@ func (l *Ledger) steadyScopes(node string) (scopes []Scope) {
 			scopes = append(scopes, Scope{node, Runs, kind.Kind})
 		}
 	}
-	if node == "" || l.leaderOnly {
+	if node == "" {
 		return scopes
 	}
 	return append(scopes, Scope{node, Reads, ""}, Scope{node, Updates, ""}, Scope{node, Others, ""})

@@ -39,7 +39,9 @@ func (s Scope) IsPartOfNode() bool { return s.Node != "" && s.Group != Any && s.
 func (l *Ledger) Lapses(nodes []string, since time.Duration) (all []Lapse) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	mayFalter := []string{""}
 	if l.leaderOnly {
+		mayFalter = append(mayFalter, nodes...)
 		nodes = nil
 	}
 	clusterFails := false
@@ -57,8 +59,10 @@ func (l *Ledger) Lapses(nodes []string, since time.Duration) (all []Lapse) {
 			all = append(all, lapse)
 		}
 	}
-	if lapse, found := l.faltering("", since); found {
-		all = append(all, lapse)
+	for _, node := range mayFalter {
+		if lapse, found := l.faltering(node, since); found && !clusterFails {
+			all = append(all, lapse)
+		}
 	}
 	for _, kind := range l.kinds {
 		everywhere, found := l.kindLapse(kind, since)

@@ -15,15 +15,20 @@ type roles struct {
 	kinds    map[Scope]bool  // that some node did not serve
 	peers    map[string]bool // the nodes that have no primary among them
 	reliable map[Scope]bool  // the groups of which a node served nearly all requests
+
+	leaderOnly bool
 }
 
-// isReliable reports whether nearly all of a scope's requests were served before the faults. A load may not have run at every
-// node by then, so its runs count together.
-func (r roles) isReliable(s Scope) bool {
-	if s.Group == Runs {
+// isReliable reports whether nearly all of a scope's requests were served before the faults.
+func (r roles) isReliable(s Scope) bool { return r.reliable[r.pooled(s)] }
+
+// pooled leaves out the node where any may stand for the others: a load may not have run at each before the faults, and
+// another node may come to lead.
+func (r roles) pooled(s Scope) Scope {
+	if s.Group == Runs || r.leaderOnly {
 		s.Node = ""
 	}
-	return r.reliable[s]
+	return s
 }
 
 // explains reports whether a role may be why a node gives the reply to a group of requests.
@@ -43,9 +48,15 @@ type roleReply struct {
 func (l *Ledger) EndWarmUp(declared map[string]string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.roles = roles{map[roleReply]bool{}, map[Scope]bool{}, map[string]bool{}, map[Scope]bool{}}
+	l.roles = roles{
+		replies: map[roleReply]bool{}, kinds: map[Scope]bool{}, peers: map[string]bool{}, reliable: map[Scope]bool{},
+		leaderOnly: l.leaderOnly,
+	}
 	for scope, e := range l.entries {
-		l.roles.reliable[scope] = e.steadiness.isReliable(scope)
+		isLoad, isNode := scope.Group == Runs && scope.Node == "", scope.Group != Runs && scope.Node != ""
+		if (isLoad || isNode) && e.steadiness.isReliable(scope) {
+			l.roles.reliable[l.roles.pooled(scope)] = true
+		}
 	}
 	for _, kind := range l.kinds {
 		l.roles.kinds[kind] = l.neverServedAtSome(kind)

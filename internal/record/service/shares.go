@@ -83,7 +83,7 @@ func steadyScopesOf(o *history.Operation, m history.Manifest) (serving.Request, 
 		return requestOfRun(run), scopes
 	}
 	request, sent := serving.RequestOf(o, m.Kinds, m.Timeout)
-	if !sent || m.LeaderOnly || !showsSteadiness(o, request) {
+	if !sent || !showsSteadiness(o, request) {
 		return request, nil
 	}
 	return request, []Scope{{request.Node, groupOf(request.Class), ""}}

@@ -113,7 +113,10 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		}
 	case !d.hitsLeader:
 		unexplained := outage && p.mayNotFailOver(now, d) // An earlier guess may have missed the leader.
-		if p.guessed && !unexplained || !outage && !lastCut {
+		if p.guessed && !unexplained {
+			return nil
+		}
+		if !outage && !lastCut {
 			return nil
 		}
 		essential = true
