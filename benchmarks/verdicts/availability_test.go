@@ -59,6 +59,7 @@ type availabilityCell struct {
 	noFailover bool
 	// parallel, if positive, replaces the clients by a load with so many runs at a time.
 	parallel int
+	rate     float64
 	seed     uint64
 	want     checker.Conformance
 	says     []string
@@ -104,6 +105,7 @@ var availabilityCells = map[string]availabilityCell{
 	"only leader, changes":    {forwarder: forwarder{leaderOnly: true, namesLeader: true}, faults: "partition,kill", want: pass, omits: "recover"},
 	"demoted primary":         {forwarder: forwarder{replicas: true, namesLeader: true}, faults: "partition:leader", want: pass, omits: "recover"},
 	"dead shard":              {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", want: fail, says: []string{"no node served updates of k"}},
+	"dead shard, low rate":    {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset:for=1s", rate: 10, want: fail, says: []string{"no node served updates of k"}},
 	"dead shard, seed 2":      {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", seed: 2, want: fail, says: []string{"no node served updates of k"}},
 }
 
@@ -180,7 +182,7 @@ func (c availabilityCell) trial(t *testing.T) harness.Trial {
 	}
 	return harness.Trial{
 		Target: target, World: sim.World(), Workload: workload, Nemesis: faults,
-		Nodes: len(nodes), Rate: 60, Seed: cmp.Or(c.seed, 1), Dir: t.TempDir(),
+		Nodes: len(nodes), Rate: cmp.Or(c.rate, 60), Seed: cmp.Or(c.seed, 1), Dir: t.TempDir(),
 	}
 }
 

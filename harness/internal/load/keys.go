@@ -54,3 +54,12 @@ func (l *Load) KeysFail() bool {
 	defer l.keys.mu.Unlock()
 	return l.keys.tracker.Failing(l.Recorder.Now(), l.ObservationInterval())
 }
+
+// KeysInDoubt reports whether a key that was failing at the given time still has to be tried. That takes only a few observations.
+func (l *Load) KeysInDoubt(healed, since time.Duration) bool {
+	const observations = 10
+	l.keys.mu.Lock()
+	defer l.keys.mu.Unlock()
+	now, interval := l.Recorder.Now(), l.ObservationInterval()
+	return now-since < observations*interval && l.keys.tracker.InDoubt(healed, since, now, interval)
+}

@@ -152,11 +152,17 @@ func (w *Waiter) await(ctx context.Context, since, timeout time.Duration, observ
 func (w *Waiter) Await(ctx context.Context, healed time.Duration) {
 	defer w.Load.Throttle(1)
 	healed = w.lastRelapse(healed)
-	var narrowed time.Duration // how long the wait was wide
+	var narrowed time.Duration       // how long the wait was wide
+	doubted := w.Load.Recorder.Now() // when the wait began, or keys last failed everywhere
 	s, ok := w.await(ctx, healed, w.Timeout(), func() (shortfall, bool) {
 		s, waited := w.shortfallOf(w.lapses(healed), healed), w.Load.Recorder.Now()-healed
 		keysFail := w.Load.KeysFail()
-		s.waits, s.fails = s.waits || keysFail, s.fails || keysFail
+		if keysFail {
+			doubted = w.Load.Recorder.Now()
+			s.waits, s.fails = true, true
+		} else if w.Load.KeysInDoubt(healed, doubted) {
+			s.waits = true
+		}
 		if s.wide {
 			narrowed = waited
 			w.Load.Calibration.BackOff(waited)

@@ -223,6 +223,20 @@ func (k *Keys) Failing(now, interval time.Duration) bool {
 	return len(k.unfinished(interval)) > 0
 }
 
+// InDoubt reports whether some key that began to fail before the given time has failed since the healing, and has been neither
+// served nor given up. Too few requests may have gone to it yet to show that it fails everywhere.
+func (k *Keys) InDoubt(healed, before, now, interval time.Duration) bool {
+	k.forget(now, interval)
+	for _, class := range serving.Classes {
+		for _, f := range k.failing[class] {
+			if f.From < before && f.lastFailure > healed {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Due returns the key that has been failing for longest, among those that may be used, if the node should try it again now.
 // That is each node that failsEverywhere counts, even one whose own heartbeat is in the failing shard.
 func (k *Keys) Due(node string, class serving.Class, now, interval time.Duration, usable func(key string) bool) (key string, ok bool) {
