@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // A removal describes the faults of one family that removed the leader and left enough nodes to
@@ -48,7 +49,7 @@ func withoutFailover(run *history.Run, changes []statistics.LeaderChange) []*rem
 				i, all = len(all), append(all, &removal{family: e.Family})
 			}
 			family[e.Fault], active[e.Fault] = all[i], e
-			removed[e.Fault] = e.TakesLeader() != "" && 2*len(e.Nodes) <= members
+			removed[e.Fault] = e.TakesLeader() != "" && 2*len(e.Nodes) <= members && hasPeer(run, e.TakesLeader())
 			if removed[e.Fault] {
 				all[i].faults++
 			}
@@ -74,6 +75,11 @@ func withoutFailover(run *history.Run, changes []statistics.LeaderChange) []*rem
 		}
 	}
 	return slices.DeleteFunc(all, func(r *removal) bool { return r.failedOver || r.longest == 0 })
+}
+
+// hasPeer reports whether another node could take over from a leader.
+func hasPeer(run *history.Run, leader string) bool {
+	return len(topology.Of(run.Manifest).GroupOf(leader, run.Nodes()).Nodes) > 1
 }
 
 // survivable reports whether the faults together leave at least half of the members unaffected.
