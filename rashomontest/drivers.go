@@ -31,8 +31,8 @@ type Drivers struct {
 	// Load is tried without faults, repeated during them, and afterwards until it succeeds. During the faults, its error
 	// means that it may have done any part of its work.
 	Load func(context.Context, DriverRun) error
-	// Check runs once, after recovery. Its error is a violation. If a quick Load has used several nodes, a failed Check
-	// is repeated once after the settle timeout, because replication may be late.
+	// Check runs once, after recovery, so it may consume what it reads. Its error is a violation. If several nodes serve and
+	// Load is quick, it first waits for the settle timeout, because replication may be late.
 	Check func(context.Context, DriverRun) error
 	// LoadChecksItself makes every error of Load a violation, and also a run that does not end after the faults.
 	LoadChecksItself bool
@@ -47,8 +47,9 @@ type Drivers struct {
 
 // A DriverRun is what one run of a driver is given.
 type DriverRun struct {
-	// Address is that of the node to use. It changes after a run has failed. A quick load that does not check itself also
-	// gets each node before and after the faults, and its parallel runs are spread over them.
+	// Address is that of the node to use. It changes after a run has failed. A quick load that does not check itself also gets
+	// the other nodes: throughout the trial if they are servers over a store or claim to be available on every node, and
+	// otherwise after the check.
 	Address string
 	// Nodes are all that serve clients. Of their fields, Ports is not set.
 	Nodes []Peer

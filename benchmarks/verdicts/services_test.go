@@ -66,7 +66,7 @@ var serviceCells = map[string]serviceCell{
 	"overlap, status fails":      {service{overlap: 7 * time.Second, fails: true}, "none", "one leader within 5s", "", undecided, "may both have led"},
 	"overlap, status hangs":      {service{overlap: 8 * time.Second, hangs: 1500 * time.Millisecond}, "none", "one leader within 5s", "", undecided, "may both have led"},
 	"short overlap, fails":       {service{overlap: 3 * time.Second, fails: true}, "none", "one leader within 5s", "", pass, "kept is 2."},
-	"handover, status hangs":     {service{hangs: time.Minute}, "none", "one leader", "", pass, "kept is 0.000 s"},
+	"handover, status hangs":     {service{hangs: time.Minute}, "none", "one leader", "", pass, "the leader query failed at one of them"},
 	"return, no is an error":     {service{returns: 8 * time.Second, errorForNo: true}, "none", "one leader within 5s", "", pass, "kept is 0.000 s"},
 	"return, status was slow":    {service{returns: 8 * time.Second, hangs: 1500 * time.Millisecond}, "none", "one leader within 5s", "", pass, "kept is 0."},
 	"return, after being killed": {service{returns: 8 * time.Second, hangs: time.Minute}, "none", "one leader within 1s", "kill:n1:for=4s", pass, "kept is 0."},

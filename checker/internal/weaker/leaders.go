@@ -43,6 +43,11 @@ func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) 
 		}
 	} else if slices.ContainsFunc(possible, breaks) {
 		f.doubt(mayHaveOverlapped(longest(possible)))
+	} else if unseen := longest(overlapsOf(j.Run, untilSeenAgain(spans))); unseen.running > max(g.Time, shortestUnseen) {
+		// A correct leader that is cut off may be unable to answer too, so this cannot keep the run from passing.
+		f.count(0, fmt.Sprintf("whether %s and %s both led for %s from %s, because the leader query failed at one of them; "+
+			"let it answer from the node's own state during faults",
+			unseen.first.Node, unseen.second.Node, sentence.Seconds(unseen.running), sentence.Seconds(unseen.From)))
 	}
 	switch {
 	case end.Reason != "":
@@ -143,6 +148,17 @@ func bridged(run *history.Run, spans []leadership.Span) (joined []leadership.Spa
 		joined = append(joined, s)
 	}
 	return joined
+}
+
+// shortestUnseen is for how long a leader's queries may fail without a note, as they do while it restarts.
+const shortestUnseen = time.Second
+
+// untilSeenAgain extends each span over the queries that failed after it.
+func untilSeenAgain(spans []leadership.Span) []leadership.Span {
+	return xslices.Map(spans, func(s leadership.Span) leadership.Span {
+		s.To = max(s.To, s.UnseenUntil)
+		return s
+	})
 }
 
 // longest returns the zero value if there are no overlaps.

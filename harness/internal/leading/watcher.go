@@ -76,14 +76,17 @@ func (w *Watcher) Start(ctx context.Context, nodes []cluster.Node) (stop func())
 func (w *Watcher) pause() time.Duration { return min(max(w.Bound/queriesPerBound, minPause), maxPause) }
 
 func (w *Watcher) watch(ctx context.Context, node cluster.Node) {
-	defer w.note(node, answer{}, nil)
 	var interrupted []*span // by failed queries, with no answer since
+	defer func() { w.record(slices.Concat(interrupted, w.note(node, answer{}, nil))) }()
 	for failures := 0; ; {
 		a := w.askAgainIfQuick(ctx, node, w.Timeout<<min(failures, maxDoublings))
-		ended := w.note(node, a, interrupted)
+		interrupted = append(interrupted, w.note(node, a, interrupted)...)
 		if a.unknown {
-			interrupted = append(interrupted, ended...)
+			for _, s := range interrupted {
+				s.UnseenUntil = a.sent
+			}
 		} else {
+			w.record(interrupted)
 			interrupted = nil
 		}
 		pause := w.pause()
@@ -99,8 +102,8 @@ func (w *Watcher) watch(ctx context.Context, node cluster.Node) {
 	}
 }
 
-// note extends the node's spans that the answer continues, and opens new ones, which may resume interrupted ones. It records
-// and returns those that have ended.
+// note extends the node's spans that the answer continues, and opens new ones, which may resume interrupted ones. It returns
+// those that have ended.
 func (w *Watcher) note(node cluster.Node, a answer, interrupted []*span) (ended []*span) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -109,10 +112,6 @@ func (w *Watcher) note(node cluster.Node, a answer, interrupted []*span) (ended 
 			return false
 		}
 		ended = append(ended, s)
-		w.recorded++
-		if w.recorded <= leadership.MaxSpans {
-			w.Recorder.Event(s.Event())
-		}
 		return true
 	})
 	for _, claim := range a.claims {
@@ -133,6 +132,17 @@ func (w *Watcher) note(node cluster.Node, a answer, interrupted []*span) (ended 
 		}
 	}
 	return ended
+}
+
+func (w *Watcher) record(ended []*span) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, s := range ended {
+		w.recorded++
+		if w.recorded <= leadership.MaxSpans {
+			w.Recorder.Event(s.Event())
+		}
+	}
 }
 
 // holds reports whether a span is of the same shard and group as a claim.

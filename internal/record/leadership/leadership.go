@@ -32,6 +32,7 @@ const (
 	to      history.Counter = "to_ns"
 	answers history.Counter = "answers"
 	resumes history.Counter = "resumes"
+	unseen  history.Counter = "unseen_until_ns"
 )
 
 // A Span is a series of consecutive answers in which a node said that it leads a shard, without a restart or a new term.
@@ -43,6 +44,8 @@ type Span struct {
 	Answers  int64
 	// Resumes means that only failed queries separate it from the node's previous span, so the node may have led in between.
 	Resumes bool
+	// UnseenUntil is when the last query was sent of those that failed after the span, or zero if none did.
+	UnseenUntil time.Duration
 }
 
 // Event returns the span's event.
@@ -50,6 +53,9 @@ func (s Span) Event() history.Event {
 	counts := map[history.Counter]int64{from: int64(s.From), to: int64(s.To), answers: s.Answers}
 	if s.Resumes {
 		counts[resumes] = 1
+	}
+	if s.UnseenUntil > 0 {
+		counts[unseen] = int64(s.UnseenUntil)
 	}
 	return history.Event{
 		Type: SpanEvent, Time: max(s.From, s.To), Took: max(s.To-s.From, 0), Nodes: []string{s.Node}, Detail: s.Shard,
@@ -66,7 +72,7 @@ func SpansOf(events []history.Event) []Span {
 		counts := e.Activity.Counts
 		return Span{
 			Node: e.Nodes[0], Shard: e.Detail, From: time.Duration(counts[from]), To: time.Duration(counts[to]),
-			Answers: counts[answers], Resumes: counts[resumes] > 0,
+			Answers: counts[answers], Resumes: counts[resumes] > 0, UnseenUntil: time.Duration(counts[unseen]),
 		}, true
 	})
 }
