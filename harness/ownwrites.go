@@ -60,13 +60,9 @@ func (t *Trial) execute(ctx context.Context) (_ *history.Run, _ checker.Result, 
 
 // reviseOwnWrites returns the writes for another attempt, if one is needed. Left reports what could not be removed of a cluster.
 func (t *Trial) reviseOwnWrites(ctx context.Context, after *writable, run *history.Run, result checker.Result) (_ ownWrites, again bool, left error) {
-	is := func(name anomaly.Name) func(anomaly.Violation) bool {
-		return func(v anomaly.Violation) bool { return v.Anomaly == name }
-	}
-	unrecovered := xslices.Count(result.Violations, is(anomaly.NoRecovery))
+	unrecovered := xslices.Count(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.NoRecovery })
 	if t.ownWrites.when == drivers.WritesAroundSteps {
-		disturbed := slices.ContainsFunc(result.Violations, is(anomaly.CheckFailed)) || driverrun.Counted(run, driverrun.Finished) == 0
-		if !disturbed || unrecovered > 0 {
+		if stepsSucceeded(run) || unrecovered > 0 {
 			return ownWrites{}, false, nil
 		}
 		t.tell("starting the scenario again, because the writes before its steps have made it fail")
@@ -96,6 +92,15 @@ func (t *Trial) reviseOwnWrites(ctx context.Context, after *writable, run *histo
 		return ownWrites{when: drivers.WritesAroundSteps, refusing: after.refusing}, true, left
 	}
 	return ownWrites{}, false, left
+}
+
+func stepsSucceeded(run *history.Run) bool {
+	for o := range run.History.Each() {
+		if driverrun.IsFunctionOfScenario(*o) {
+			return o.Outcome == history.OK
+		}
+	}
+	return false
 }
 
 // discardAttempt removes all that a run has added to its directory.

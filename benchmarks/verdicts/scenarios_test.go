@@ -126,6 +126,8 @@ func replicateAndFault(s script) { s.Address("n2"); writeAndFault(s) }
 
 func countKeys(s script) { s.write("n1", 1); s.wantKeys(1); s.fault() }
 
+func countKeysAtEnd(s script) { writeAndFault(s); s.wantKeys(1) }
+
 func failOnce(s script) {
 	writeAndFault(s)
 	if s.store.plays == 1 {
@@ -164,6 +166,7 @@ var scenarioCells = map[string]struct {
 	"refuses Rashomon's keys":   {refuseOwnKeys, writeAndFault, "", pass, "they refuse the keys rashomon.*", 2},
 	"counts keys":               {acceptAll, countKeys, "", pass, "no violations", 1},
 	"counts keys, node refuses": {afterFault(errReplica, "n3"), countKeys, "", pass, "whether n3 would accept writes again", 3},
+	"counts keys at the end":    {afterFault(errReplica, "n3"), countKeysAtEnd, "", fail, "an unexpected violation (no recovery)", 2},
 	"assertion fails once":      {afterFault(errReplica, "n3"), failOnce, "", fail, "a rare defect", 1},
 
 	"own write across nodes":  {acceptAll, acrossNodes, "read your writes", pass, "not checked (read your writes)", 1},

@@ -103,6 +103,8 @@ func (r *Run) result() error {
 	r.active.Wait()
 	r.stage.Record(history.Event{Type: driverrun.EndEvent, Activity: &history.Activity{Counts: r.counts}})
 	switch {
+	case r.failure != "" && r.scenario.load.ownWrites == drivers.WritesAroundSteps: // It has passed without those.
+		return drivers.Undecided("the writes of Rashomon's own keys may have made it fail: " + r.failure)
 	case r.failure != "":
 		return errors.New(r.failure)
 	case r.mistake != "":
