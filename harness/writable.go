@@ -61,11 +61,11 @@ func (r *run) tryWritesAfterSteps(ctx context.Context) {
 	}
 }
 
-// stepsMayHaveMadeReplicas reports whether one node is left that accepts writes, and unrecorded requests can have chosen it.
-// A fresh cluster then says nothing about the roles. Servers in front of a dependency have none.
+// stepsMayHaveMadeReplicas reports whether some nodes accept writes, and unrecorded requests can have made the others their
+// replicas. A fresh cluster then says nothing about the roles. Servers in front of a dependency have none.
 func (r *run) stepsMayHaveMadeReplicas() bool {
-	onePrimary := r.writable.accepting == 1 && len(r.writable.refusing) > 0
-	return onePrimary && len(r.layout.Dependencies) == 0 && r.Nemesis.(scenario).HasOwnClients()
+	hasPrimary := r.writable.accepting > 0 && len(r.writable.refusing) > 0
+	return hasPrimary && len(r.layout.Dependencies) == 0 && r.Nemesis.(scenario).HasOwnClients()
 }
 
 // tryWrites writes at some of the serving nodes, of which the others are known to accept writes. It tries again for a while,

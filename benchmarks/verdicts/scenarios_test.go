@@ -162,6 +162,7 @@ var scenarioCells = map[string]struct {
 	"fixed primary":             {primaries(errReplica, "n1", "n1"), writeAndFault, "", pass, "no violations", 1},
 	"demoted primary":           {primaries(errReplica, "n1", "n2"), writeAndFault, "", pass, "no violations", 1},
 	"steps make replicas":       {afterFault(errReplica, "n2", "n3"), replicateAndFault, "", pass, "may have set up replication", 1},
+	"steps make one replica":    {afterFault(errReplica, "n2"), replicateAndFault, "", pass, "may have set up replication", 1},
 	"never writable":            {primaries(errReplica, "", ""), readAndFault, "", pass, "no violations", 1},
 	"refuses Rashomon's keys":   {refuseOwnKeys, writeAndFault, "", pass, "they refuse the keys rashomon.*", 2},
 	"counts keys":               {acceptAll, countKeys, "", pass, "no violations", 1},
