@@ -55,7 +55,7 @@ func (r blockRow) gridRow() view.GridRow {
 	if r.Lost.Possible > 0 {
 		loss.Anchor = r.lossAnchor()
 	}
-	row.Cells = append(row.Cells, r.Reads.outage(), r.Writes.outage(), loss)
+	row.Cells = append(row.Cells, r.outageOf(r.Reads), r.outageOf(r.Writes), loss)
 	stopped := xslices.Distinct(xslices.FlatMap(r.decided(), func(f measure.Fault) []string { return f.Stopped }))
 	if len(stopped) > 0 {
 		row.Notes = append(row.Notes, view.Foremost(view.CleanAll(stopped), ", ")+" stopped serving while other nodes on the same side went on")
@@ -71,6 +71,14 @@ func (c Case) markNoFailover(cells []view.Cell) {
 			cells[i] = view.Cell{Text: "no (" + tried(c.NoFailover) + ")", Mood: bad}
 		}
 	}
+}
+
+// outageOf marks an outage as a lower bound if only the end of the fault has ended it.
+func (c Case) outageOf(u *Uptime) view.Cell {
+	if c.NoFailover > 0 && u != nil && u.neverResumed() {
+		return view.Cell{Text: "≥ " + brief(u.LongestOutage)}
+	}
+	return u.outage()
 }
 
 // tried formats the length of a wait, of which a long one needs no fraction.
