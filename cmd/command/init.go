@@ -63,7 +63,7 @@ That file does not run until each <REPLACE> in it has been edited.`,
 				if options.Go || source != "" {
 					return errors.New("--go, --image and --rashomon cannot be combined with a Compose file")
 				}
-				return c.initCompose(command, options.Dir, options.Claim)
+				return c.initCompose(command, options.Dir, options)
 			}
 			source = cmp.Or(source, releaseVersion)
 			if source == "" {
@@ -87,8 +87,8 @@ That file does not run until each <REPLACE> in it has been edited.`,
 	return command
 }
 
-func (c Command) initCompose(command *cobra.Command, compose string, claim scaffold.Claim) error {
-	result, err := scaffold.WriteForCompose(compose, claim)
+func (c Command) initCompose(command *cobra.Command, compose string, options scaffold.Options) error {
+	result, err := scaffold.WriteForCompose(compose, options)
 	if err != nil {
 		return failureError{fmt.Errorf("init: %w", err)}
 	}

@@ -119,3 +119,20 @@ func TestInitWritesTheChosenClaim(t *testing.T) {
 		t.Errorf("init with a bad --claim: exit code %d: %s", code, stderr)
 	}
 }
+
+func TestInitClaimsAFailoverOnlyOfPeers(t *testing.T) {
+	for compose, want := range map[string]bool{
+		"services: {a: {image: store, ports: [80]}, b: {image: store, ports: [80]}, c: {image: store, ports: [80]}}":   true,
+		"services: {primary: {image: redis}, replica: {image: redis, command: redis-server --replicaof primary 6379}}": false,
+	} {
+		t.Chdir(t.TempDir())
+		if err := os.WriteFile("compose.yaml", []byte(compose), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		_, _, stderr := Execute("init", "compose.yaml")
+		text, err := os.ReadFile("faulttest.yaml")
+		if claimed := strings.Contains(string(text), "\nclaims:"); err != nil || claimed != want {
+			t.Errorf("%s: got %v, %s%s", compose, err, stderr, text)
+		}
+	}
+}

@@ -29,6 +29,8 @@ type Proposal struct {
 	Roles string   // a table of what each service is in the test
 	Notes []string // on doubtful guesses, and on what a trial would ignore or reject
 	Suite bool     // whether it runs an Antithesis suite
+	// MayElect reports whether the nodes may be a consensus system: several peers, without a dependency or a fixed primary.
+	MayElect bool
 }
 
 // Propose guesses how to test the services of a Compose file.
@@ -71,11 +73,17 @@ func Propose(compose string) (_ Proposal, err error) {
 	}
 	p := newProject(from, c)
 	text, table := header+p.nodeKeys(c, roles), roleTable(roles, all)
+	mayElect := false
 	if suite {
 		text += suiteKeys(roles)
 	} else {
 		tested := nodesOf(roles, asServer, asWorker)
-		text += p.dataKey(tested) + clientKey(tested, string(source)) + failoverKey(tested, all)
+		text += p.dataKey(tested) + clientKey(tested, string(source))
+		if hasFixedPrimary(tested, all) {
+			text += "\n# No service promotes a replica, so faults do not wait for that.\nfailover: false\n"
+		} else {
+			mayElect = len(servers) > 1 && len(tested) == len(nodes)
+		}
 	}
 	if !suite && servers[0].store != nil {
 		table += fmt.Sprintf("\n\nNo service looks like a server of your own, so this tests %s itself.", servers[0].systemName())
@@ -83,7 +91,7 @@ func Propose(compose string) (_ Proposal, err error) {
 	if omitted := from.DisabledServiceNames(); len(omitted) > 0 {
 		table += "\n\nThese services run only if COMPOSE_PROFILES enables them: " + strings.Join(omitted, ", ")
 	}
-	return Proposal{[]byte(text), table, append(notes, p.proposalNotes(compose)...), suite}, nil
+	return Proposal{[]byte(text), table, append(notes, p.proposalNotes(compose)...), suite, mayElect}, nil
 }
 
 // proposalNotes says what a trial would ignore or reject in the Compose file.
@@ -138,13 +146,13 @@ client:
 `, placeholder)
 }
 
-// failoverKey returns the key failover for a primary with replicas that nothing promotes.
-func failoverKey(nodes, all []*candidate) string {
-	promotes := func(c *candidate) bool { return c.mentions(failoverWords) }
-	if store := nodes[0].store; store == nil || !store.fixedPrimary || !slices.ContainsFunc(nodes, (*candidate).isReplica) || slices.ContainsFunc(all, promotes) {
-		return ""
+// hasFixedPrimary reports whether the nodes are a primary with replicas that nothing promotes.
+func hasFixedPrimary(nodes, all []*candidate) bool {
+	if store := nodes[0].store; store == nil || !store.fixedPrimary {
+		return false
 	}
-	return "\n# No service promotes a replica, so faults do not wait for that.\nfailover: false\n"
+	promotes := func(c *candidate) bool { return c.mentions(failoverWords) }
+	return slices.ContainsFunc(nodes, (*candidate).isReplica) && !slices.ContainsFunc(all, promotes)
 }
 
 func quotedList(items []string) string {

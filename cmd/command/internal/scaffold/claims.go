@@ -41,10 +41,12 @@ func ParseClaim(name string) (Claim, bool) {
 // NeedsFailover reports whether only a system that replaces its leader can keep the claim.
 func (c Claim) NeedsFailover() bool { return c != noClaim && readyClaims[c].available != "" }
 
-// PlaceholderClaim returns the claim for the store that a scaffold tests until the user replaces it. That has a fixed
-// primary, so it gets a claim that needs a failover only if the user has asked for it.
-func (o Options) PlaceholderClaim() Claim {
-	if o.Claim.NeedsFailover() && !o.ClaimChosen {
+// PlaceholderClaim returns the claim for the store that a scaffold tests until the user replaces it. That has a fixed primary.
+func (o Options) PlaceholderClaim() Claim { return o.claimFor(false) }
+
+// claimFor gives a system that elects no leader a claim that needs one only if the user has asked for it.
+func (o Options) claimFor(mayElect bool) Claim {
+	if o.Claim.NeedsFailover() && !mayElect && !o.ClaimChosen {
 		return noClaim
 	}
 	return o.Claim

@@ -14,7 +14,7 @@ import (
 const ComposeTargetFile = "faulttest.yaml"
 
 // WriteForCompose creates a target file beside a Compose file. It never replaces a file.
-func WriteForCompose(file string, claim Claim) (Result, error) {
+func WriteForCompose(file string, options Options) (Result, error) {
 	proposal, err := compose.Propose(file)
 	if err != nil {
 		return Result{}, err
@@ -30,8 +30,8 @@ func WriteForCompose(file string, claim Claim) (Result, error) {
 	s := &scaffold{Result: Result{Suite: proposal.Suite, Notes: append([]string{proposal.Roles}, proposal.Notes...)}}
 	text := proposal.Text
 	if !s.Suite {
-		text = fmt.Appendf(text, "\n%s\n", claim.YAML())
-	} else if claim != 0 {
+		text = fmt.Appendf(text, "\n%s\n", options.claimFor(proposal.MayElect).YAML())
+	} else if options.Claim != 0 {
 		return Result{}, errors.New("an Antithesis suite has its own checks, so no claim applies to it")
 	}
 	if err := s.create(path, text); err != nil {
