@@ -29,7 +29,9 @@ type forwarder struct {
 	// failover is how long the other nodes take to replace a leader that they do not hear. Under a partition, they
 	// take cutFailover if that is set.
 	failover, cutFailover time.Duration
-	namesLeader           bool
+	// With needsNoQuorum, a leader that is cut off goes on serving.
+	needsNoQuorum bool
+	namesLeader   bool
 	// From the first fault until it is restarted or heals has passed, n2 fails so many of twenty requests, or of twenty writes.
 	failing    int
 	onlyWrites bool
@@ -99,6 +101,9 @@ var availabilityCells = map[string]availabilityCell{
 	"runs fail everywhere":    {forwarder: forwarder{failing: 19, everywhere: true}, faults: "partition:n3:reset", parallel: 3, want: fail, says: []string{"did not recover"}},
 	"runs recover":            {forwarder: forwarder{failing: 19, everywhere: true, heals: 50 * time.Second}, faults: "partition:n3:reset", parallel: 3, want: pass, omits: "recover"},
 	"no failover for runs":    {forwarder: stuck, faults: "kill:n1", parallel: 1, want: pass, says: []string{"no failover"}},
+	"runs stay at the leader": {forwarder: forwarder{failover: forever, needsNoQuorum: true}, faults: "partition:leader", parallel: 1, want: pass, says: []string{"all updates went to n1"}},
+	"runs stay, claimed":      {forwarder: forwarder{failover: forever, needsNoQuorum: true}, faults: "partition:leader", claim: claimed, parallel: 1, want: pass, says: []string{"no update went to the majority"}, omits: "held"},
+	"slow runs, short kills":  {forwarder: stuck, faults: "kill:one", parallel: 1, rate: 3, want: pass, says: []string{"no failover"}},
 	"fail for a while":        {forwarder: forwarder{failing: 19, heals: 50 * time.Second}, faults: "partition:n3:reset", want: pass, omits: "recover"},
 	"slower than the timeout": {forwarder: forwarder{latency: 400 * time.Millisecond}, faults: "partition:n3:reset,kill:n3", want: pass, omits: "not recover"},
 	"only leader, fails":      {forwarder: forwarder{failing: 19, everywhere: true, leaderOnly: true}, faults: "partition:n3:reset", want: fail, says: []string{"n1 did not recover"}},
@@ -311,7 +316,7 @@ func (s *runningForwarder) forward(ctx context.Context, node string) error {
 		return err
 	}
 	confirms := func(peer string) bool { return peer != leader && s.reaches(ctx, leader, peer) }
-	if s.reaches(ctx, node, leader) && (node != leader || slices.ContainsFunc(nodes[:], confirms)) {
+	if s.reaches(ctx, node, leader) && (node != leader || s.needsNoQuorum || slices.ContainsFunc(nodes[:], confirms)) {
 		return nil
 	}
 	return harness.Definite(errors.New("no leader"))

@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/failover"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
@@ -31,6 +32,16 @@ func failedOverUnder(run *history.Run, family string) bool {
 			return e.Type == history.Inject && e.Fault == seen.Fault && e.Family == family
 		})
 	})
+}
+
+// unobservedFailover warns of a wait for a failover that no request could have seen.
+func unobservedFailover(run *history.Run) []string {
+	fault, found := failover.Unobserved(run)
+	if !found {
+		return nil
+	}
+	return []string{fmt.Sprintf("Failover was not tested: during the %s, all updates went to %s. %s",
+		fault, plural.And(fault.Nodes), noFailoverAdvice(run.Manifest))}
 }
 
 // outage returns the value of a result's NoFailover.

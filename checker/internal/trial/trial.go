@@ -26,8 +26,8 @@ type Findings struct {
 	// Unrecovered means that reads or updates still failed on every node when the harness stopped waiting.
 	Unrecovered bool
 
-	standstill standstill
-	degraded   []string // warnings
+	standstill           standstill
+	degraded, unobserved []string // warnings
 }
 
 // NoFailover returns the longest outage in which a minority was away for the whole failover timeout, or zero.
@@ -64,6 +64,7 @@ func Check(whole *history.Run) (f Findings) {
 	f.Gaps.Service = slices.Concat(f.Gaps.Service, ended.gaps(), unawaited)
 	f.Unrecovered = wait.Detail != "" || loads[0].total
 	f.standstill = longestStandstill(paced)
+	f.unobserved = unobservedFailover(paced)
 	return f
 }
 
@@ -115,6 +116,9 @@ func (f Findings) Warnings(run *history.Run, s statistics.Statistics) []string {
 	failovers := f.standstill.warnings(run.Manifest)
 	if f.standstill.Length() == 0 {
 		failovers = shortFaults(run, s)
+	}
+	if len(failovers) == 0 {
+		failovers = f.unobserved
 	}
 	return slices.Concat(
 		forcedStopWarning(run), failovers, unservedFaults(run), f.degraded, fewAnswers(run, s), stalls(run),

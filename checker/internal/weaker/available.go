@@ -107,6 +107,9 @@ func (b *outageBound) excludeFailovers(claim history.Availability) {
 		return s.Whole || s.Length() > b.bound.Time
 	})
 	if missing.Length() == 0 {
+		if fault, unobserved := failover.Unobserved(b.run); unobserved && claim != "" {
+			b.count(0, fmt.Sprintf("whether %q holds for failovers: no update went to the majority during the %s", b.bound.Text, fault))
+		}
 		return
 	}
 	reason := fmt.Sprintf("whether %q holds for failovers: %s", b.bound.Text, missing)

@@ -99,6 +99,25 @@ func Standstills(run *history.Run, claim history.Availability, bound time.Durati
 	return found
 }
 
+// Unobserved returns a fault at which the harness stopped waiting for a failover, although all requests went to its victims.
+// A load does that while a primary that is cut off goes on serving it.
+func Unobserved(run *history.Run) (incident.Incident, bool) {
+	if run.Manifest.NoFailover || !showsFailovers(run) {
+		return incident.Incident{}, false
+	}
+	for _, fault := range incident.Until(run.Events, history.Never) {
+		if !takesNodesAway(fault) || gaveUp(run, inForce(run, fault)) == "" {
+			continue
+		}
+		record, late := service.Of(run), secondHalf(inForce(run, fault))
+		asked := record.Requests(serving.Updates, record.Nodes(), late).Count()
+		if asked > 0 && asked == record.Requests(serving.Updates, fault.Nodes, late).Count() {
+			return fault, true
+		}
+	}
+	return incident.Incident{}, false
+}
+
 func showsFailovers(run *history.Run) bool {
 	if run.Manifest.Drivers != history.DrivenAlone {
 		return true

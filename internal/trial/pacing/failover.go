@@ -34,6 +34,7 @@ type disruption struct {
 
 	// These are the last updates through the unaffected nodes that were served, and that failed.
 	updated, failed time.Duration
+	failures        int // of updates through those
 
 	// These follow a fault that hit a leader.
 	unchanged time.Duration // the start of the last query that found no new leader
@@ -211,6 +212,7 @@ func (p *Pacer) Completed(o *history.Operation) (failovers []history.Event) {
 			d.updated = o.Complete
 		} else if !answered && (updates || !hasUpdates) {
 			d.failed = o.Complete
+			d.failures++
 		}
 		if d.hitsLeader && len(d.leaders) > 1 && updates {
 			d.extend(streakKey{key: o.Key, updates: true}, o, deposed || !answered)
@@ -286,7 +288,10 @@ func (d *disruption) standsStill(now time.Duration) bool {
 
 // inOutage reports whether operations through the unaffected nodes keep failing, or did until just now.
 func (p *Pacer) inOutage(now time.Duration, d *disruption) bool {
-	return d.resumed > 0 || p.failing(now, d)
+	// A slow load, such as a driver's, may not fail often enough for a streak before the fault is due to end.
+	const fewest = 2
+	onlyFailed := d.updated == 0 && d.failures >= fewest && d.standsStill(now)
+	return d.resumed > 0 || onlyFailed || p.failing(now, d)
 }
 
 func (p *Pacer) failing(now time.Duration, d *disruption) bool {
