@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker/internal/script"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 func TestUnknownConflictsNameTheirAnswer(t *testing.T) {
 	const want = "add to the cas step: answer: '{{if eq .Status 409}}no{{end}}'"
-	for text, warns := range map[string]bool{serving.Conflict + "HTTP status 409": true, "timeout": false} {
+	for text, warns := range map[string]bool{opclass.Conflict + "HTTP status 409": true, "timeout": false} {
 		run := script.Parse(t, "p1 n1 write x 1 [1,2] ok\np2 n2 cas x 2 3 [3,4] info")
 		run.Manifest.Version, run.History.Operations[1].Error = 2, text
 		got := Check(t.Context(), run, Register, Options{}).Warnings

@@ -12,7 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/readback"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
@@ -89,7 +89,7 @@ func (s *starter) resume(ctx context.Context) error {
 // An ager runs an aging trial once its load has started.
 type ager struct {
 	members  *membership.Cluster
-	load     *load.Load
+	load     *clientload.Load
 	aside    func(func(context.Context))
 	dir      string // for the saved disks
 	until    int    // as in aging.Plan

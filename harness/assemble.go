@@ -7,14 +7,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
+	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
-	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
@@ -60,9 +60,9 @@ func (r *run) assemble() {
 }
 
 // assembleLoad creates the load and the components that follow it.
-func (r *run) assembleLoad(sessions []*load.Session) {
+func (r *run) assembleLoad(sessions []*clientload.Session) {
 	r.pacer = &faultPacer{trial: r.Trial, plannedQuiet: r.Quiet}
-	config := load.Config{
+	config := clientload.Config{
 		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate, Secrets: r.secrets,
 		Calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),
 		Workload:    r.Workload.Name(), Kinds: r.kinds, KeyPrefix: r.keyPrefix, LeaderOnly: r.Target.LeaderOnly,
@@ -73,7 +73,7 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 		NodeAt: func(address string) cluster.Node {
 			return nodeAt(address, r.members, r.Target.Ports, r.programs.place.Load())
 		},
-		Open: func(ctx context.Context, node cluster.Node) (*load.Session, error) {
+		Open: func(ctx context.Context, node cluster.Node) (*clientload.Session, error) {
 			return r.clients.session(ctx, node, false)
 		},
 		Completed: func(o *history.Operation) {
@@ -91,7 +91,7 @@ func (r *run) assembleLoad(sessions []*load.Session) {
 	if r.aging.Ages {
 		config.KeyPrefix = aging.KeyPrefix
 	}
-	r.load = load.New(config, sessions)
+	r.load = clientload.New(config, sessions)
 	r.pacer.load = r.load
 	r.recovery = &recovery.Waiter{
 		Load: r.load, Limits: r.limits(), Timeout: r.recoveryTimeout, Ledger: r.load.Ledger,

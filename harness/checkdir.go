@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/trial/gotest"
+	"github.com/rashomon-io/rashomon/internal/execution/gotest"
 )
 
 // checkDir is where Check keeps the run directories of failed trials.

@@ -11,10 +11,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
-	"github.com/rashomon-io/rashomon/internal/trial/caller"
-	"github.com/rashomon-io/rashomon/internal/trial/capability"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/execution/capability"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
@@ -52,7 +52,7 @@ func (c *clients) shut(client Client) (err error) {
 }
 
 // session opens a client and binds it. If connect is set, it also connects a Connector.
-func (c *clients) session(ctx context.Context, node cluster.Node, connect bool) (*load.Session, error) {
+func (c *clients) session(ctx context.Context, node cluster.Node, connect bool) (*clientload.Session, error) {
 	client, err := c.open(ctx, node)
 	if err != nil {
 		return nil, fmt.Errorf("open a client for %s: %w", node, err)
@@ -67,7 +67,7 @@ func (c *clients) session(ctx context.Context, node cluster.Node, connect bool) 
 		_ = c.shut(client) // the first error is the one that matters
 		return nil, err
 	}
-	return &load.Session{Invoke: c.crashes.watch(invoke, c.guard.Fail), Close: func() { _ = c.shut(client) }}, nil
+	return &clientload.Session{Invoke: c.crashes.watch(invoke, c.guard.Fail), Close: func() { _ = c.shut(client) }}, nil
 }
 
 // fits returns an error if the target's clients cannot run the workload, so that every operation would fail.
@@ -130,7 +130,7 @@ func (c clientSide) PortAddress(node cluster.Node, port string) string {
 }
 
 func (c clientSide) Dial(ctx context.Context, address string) (net.Conn, error) {
-	load.Dialing(ctx, address)
+	clientload.Dialing(ctx, address)
 	return c.Cluster.Dial(runenv.MarkClient(ctx), address)
 }
 

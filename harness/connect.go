@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 )
 
 // A Connector is a [Client] that takes long to become usable, for example because it starts a
@@ -23,8 +23,8 @@ type Connector interface {
 }
 
 // connectAll returns a connected session for each worker, or nil where there is none.
-func (c *clients) connectAll(ctx context.Context, home func(worker int) cluster.Node) []*load.Session {
-	sessions := make([]*load.Session, c.trial.Concurrency)
+func (c *clients) connectAll(ctx context.Context, home func(worker int) cluster.Node) []*clientload.Session {
+	sessions := make([]*clientload.Session, c.trial.Concurrency)
 	if !c.connects {
 		return sessions
 	}
@@ -35,7 +35,7 @@ func (c *clients) connectAll(ctx context.Context, home func(worker int) cluster.
 	for worker := range sessions {
 		group.Go(func() (err error) {
 			if ctx.Err() == nil {
-				sessions[worker], err = guard.Call(ctx, c.guard, "the client's Connect", func(ctx context.Context) (*load.Session, error) { return c.session(ctx, home(worker), true) })
+				sessions[worker], err = guard.Call(ctx, c.guard, "the client's Connect", func(ctx context.Context) (*clientload.Session, error) { return c.session(ctx, home(worker), true) })
 			}
 			return err
 		})

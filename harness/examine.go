@@ -15,15 +15,15 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/capability"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
-	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // A Sampler is a Workload that can be tried before any trial.
@@ -325,8 +325,8 @@ type visit struct {
 	*examiner
 	node    cluster.Node
 	process int
-	server  cluster.Node  // where the client is open, if it has moved on from node
-	session *load.Session // nil if no client is open
+	server  cluster.Node        // where the client is open, if it has moved on from node
+	session *clientload.Session // nil if no client is open
 }
 
 // carryOut carries out the operation, and again within its patience if that can do no harm.
@@ -336,10 +336,10 @@ func (v *visit) carryOut(ctx context.Context, o history.Operation, patience time
 	}
 	until := time.Now().Add(patience)
 	meaning := v.kinds().Of(o.Kind)
-	for pause := load.RetryPause; ; pause *= 2 {
+	for pause := clientload.RetryPause; ; pause *= 2 {
 		done := v.try(ctx, o)
 		harmless := func() bool {
-			return serving.IsRefused(&done) || meaning.Reads && !meaning.Updates && !meaning.Grants
+			return opclass.IsRefused(&done) || meaning.Reads && !meaning.Updates && !meaning.Grants
 		}
 		for tried := 1; v.Target.LeaderOnly && !isFinal(&done); tried++ {
 			v.moveOn()
@@ -368,7 +368,7 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 	defer cancel()
 	var err error
 	if v.session == nil {
-		v.session, err = guard.Call(ctx, v.guard, "the target's Open", func(ctx context.Context) (*load.Session, error) {
+		v.session, err = guard.Call(ctx, v.guard, "the target's Open", func(ctx context.Context) (*clientload.Session, error) {
 			return v.clients.session(ctx, cmp.Or(v.server, v.node), false)
 		})
 		v.opened++
@@ -384,7 +384,7 @@ func (v *visit) try(ctx context.Context, o history.Operation) history.Operation 
 			return v.session.Invoke(ctx, o)
 		})
 	}
-	load.Conclude(&o, output, err)
+	clientload.Conclude(&o, output, err)
 	o.Error = v.secrets.Mask(o.Error)
 	o.Complete = v.stamp()
 	v.ledger.Observe(&o, v.kinds(), v.Timeout)

@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // replicationPause lets an update reach the replica that is read next.
@@ -30,7 +30,7 @@ func (e *examiner) findPrimary(look *Look) bool {
 	elsewhere := func(o history.Operation) bool { return o.Node != accepting[0] }
 	unlikeReplica := func(o history.Operation) bool {
 		if isUpdate(o) {
-			return elsewhere(o) && !serving.IsRefused(&o)
+			return elsewhere(o) && !opclass.IsRefused(&o)
 		}
 		return elsewhere(o) && !o.Answered()
 	}

@@ -9,11 +9,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/final"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/readback"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
 )
 
 // restartsAtEnd reports whether the system must keep its data when all nodes are killed: the claim lets
@@ -25,7 +25,7 @@ func (t *Trial) restartsAtEnd() bool {
 }
 
 // finalReads returns the component that issues the workers' final operations.
-func (t *Trial) finalReads(l *load.Load, w *workers) final.Reads {
+func (t *Trial) finalReads(l *clientload.Load, w *workers) final.Reads {
 	hasFailed := func(ctx context.Context) bool {
 		_, _, proven := t.partialCheck().violation(ctx)
 		return proven
@@ -87,7 +87,7 @@ func (c *clients) aged(dir string) *readback.Aged {
 	if trial.Workload != nil {
 		aged.Workload = trial.Workload.Name()
 	}
-	aged.Open = func(ctx context.Context, node cluster.Node) (*load.Session, error) {
+	aged.Open = func(ctx context.Context, node cluster.Node) (*clientload.Session, error) {
 		return readers.session(ctx, node, false)
 	}
 	return aged

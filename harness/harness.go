@@ -27,12 +27,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
-	"github.com/rashomon-io/rashomon/internal/trial/caller"
-	"github.com/rashomon-io/rashomon/internal/trial/drivers"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/execution/drivers"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -292,7 +292,7 @@ type Client interface {
 
 // ErrPrecondition is the error of an operation whose precondition did not hold:
 // the system answered, and the answer was no. It is definite.
-var ErrPrecondition = load.ErrPrecondition
+var ErrPrecondition = clientload.ErrPrecondition
 
 // Definite marks an error of a client call as certain: the system did not do
 // it and will not do it later. Any other error means that nobody knows.
@@ -304,10 +304,10 @@ var ErrPrecondition = load.ErrPrecondition
 // A precondition that did not hold is an observation, too: a client that answers a
 // compare-and-set with false says that another value was there, and the checker holds
 // it to that. A client that does not know returns an error instead.
-func Definite(err error) error { return load.Definite(err) }
+func Definite(err error) error { return clientload.Definite(err) }
 
 // IsDefinite reports whether Definite marked err, or an error that it wraps.
-func IsDefinite(err error) bool { return load.IsDefinite(err) }
+func IsDefinite(err error) bool { return clientload.IsDefinite(err) }
 
 // A Workload is what clients do, and what must then hold.
 type Workload interface {
@@ -393,8 +393,8 @@ type Turn struct {
 	// becomes this worker's Previous. If no such worker is waiting, Elsewhere has no effect.
 	Elsewhere bool
 
-	round      *load.Round // nil in a Turn that no trial has made
-	deferrable bool        // see load.Step
+	round      *clientload.Round // nil in a Turn that no trial has made
+	deferrable bool              // see clientload.Step
 }
 
 // A Nemesis plays faults on a Stage.

@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -38,7 +38,7 @@ type keyRetirer interface{ RetireKeys() }
 // healthyPhase runs the load once more after the system has settled, for "linearizable when healthy".
 type healthyPhase struct {
 	trial   *Trial
-	load    *load.Load
+	load    *clientload.Load
 	workers *workers
 	timeout time.Duration // the default limit of the wait for the nodes to agree
 }

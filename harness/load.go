@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/observer"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
@@ -20,7 +20,7 @@ import (
 // workers connects a workload's generators to the load.
 type workers struct {
 	trial     *Trial
-	load      *load.Load
+	load      *clientload.Load
 	workload  Workload            // that makes the operations
 	all       []Worker            // without the observers
 	observers *observer.Observers // nil if there are none
@@ -96,7 +96,7 @@ func (w Worker) removes() bool {
 }
 
 // final returns the generator of a worker's final operations.
-func (w *workers) final(index int) load.Generator {
+func (w *workers) final(index int) clientload.Generator {
 	worker := w.all[index]
 	worker.Of = len(w.all)
 	worker.Node, worker.LoadEnd, worker.Stride = w.load.Node(index), w.ended, 1
@@ -128,11 +128,11 @@ func (w *workers) recordUnbegun() {
 	}
 }
 
-func forLoad(generator Generator) load.Generator {
-	return func(round *load.Round, now time.Duration, previous *history.Operation) (load.Step, bool) {
+func forLoad(generator Generator) clientload.Generator {
+	return func(round *clientload.Round, now time.Duration, previous *history.Operation) (clientload.Step, bool) {
 		turn := Turn{Now: now, Previous: previous, round: round}
 		operation, ok := generator.Next(&turn)
-		return load.Step{Operation: operation, Wait: turn.At - turn.Now, Elsewhere: turn.Elsewhere, Deferrable: turn.deferrable}, ok
+		return clientload.Step{Operation: operation, Wait: turn.At - turn.Now, Elsewhere: turn.Elsewhere, Deferrable: turn.deferrable}, ok
 	}
 }
 
@@ -148,7 +148,7 @@ func markDeferrable(generator Generator) Generator {
 
 // throttled makes a worker sit out some of its turns while the load is throttled. It does not draw
 // longer pauses instead, because the worker must resume at once when the throttle is lifted.
-func throttled(l *load.Load, generator Generator) Generator {
+func throttled(l *clientload.Load, generator Generator) Generator {
 	credit := 0.0
 	return GeneratorFunc(func(turn *Turn) (history.Operation, bool) {
 		for {

@@ -5,7 +5,7 @@ import (
 	"regexp"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
+	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
 )
 
 // DefaultLogPatterns match lines that no target may log: a Go panic, even a recovered one, a data

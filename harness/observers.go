@@ -7,11 +7,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/observer"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
-	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
 )
 
 const (
@@ -50,7 +50,7 @@ func (t *Trial) observerCount() int {
 }
 
 // newObservers returns the trial's observers, or nil if it has none.
-func (t *Trial) newObservers(l *load.Load, unread *settle.Unread) *observer.Observers {
+func (t *Trial) newObservers(l *clientload.Load, unread *settle.Unread) *observer.Observers {
 	count, slots := t.observerCount()-t.idleObservers, len(t.layout.serving)
 	if count == 0 {
 		return nil

@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -123,7 +123,7 @@ func TestOutagesAreMeasured(t *testing.T) {
 			}
 			recorded, result := m.run(t, trouble{node: "n2", kind: kind})
 			record := service.Of(recorded)
-			for _, class := range serving.Classes {
+			for _, class := range opclass.Classes {
 				m.expect(t, fmt.Sprintf("n2 %s %s", kind, class), record.Timeline(class, []string{"n2"}, record.Load()).Longest().Length(), 1)
 			}
 			if result.Statistics.Outage.Length > 0 {

@@ -10,17 +10,17 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
-	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
 // A faultPacer passes events to package pacing, which makes the decisions, and acts on them.
 type faultPacer struct {
 	trial           *Trial
-	load            *load.Load
+	load            *clientload.Load
 	plannedQuiet    time.Duration        // before the warm-up
 	recoveryTimeout func() time.Duration // nil if the user has limited the waits
 	leaders         *leaderQuery         // nil if the system has no leader

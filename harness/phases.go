@@ -12,16 +12,16 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/final"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/readback"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
-	"github.com/rashomon-io/rashomon/internal/trial/caller"
-	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
@@ -281,7 +281,7 @@ func (r *run) failure(ctx context.Context) error {
 		return r.recorder.Err()
 	}
 	how := "interrupted"
-	if cause := context.Cause(ctx); errors.As(cause, new(*guard.Panic)) || errors.As(cause, new(*load.UnkeyedError)) || errors.As(cause, new(misconfigured)) || errors.As(cause, new(lost)) {
+	if cause := context.Cause(ctx); errors.As(cause, new(*guard.Panic)) || errors.As(cause, new(*clientload.UnkeyedError)) || errors.As(cause, new(misconfigured)) || errors.As(cause, new(lost)) {
 		how = "aborted"
 	}
 	return r.partial(fmt.Errorf("%s at %.1f s: %w", how, r.recorder.Now().Seconds(), context.Cause(ctx)))

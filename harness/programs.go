@@ -14,10 +14,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/supervise"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // programs installs and builds what the nodes run.
@@ -128,7 +128,7 @@ func (p *programs) buildPackages(progress func(string)) (err error) {
 			programs = append(programs, next)
 		}
 	}
-	if len(programs) > 0 && p.trial.World.Name() != choice.Docker { // which builds them for its containers
+	if len(programs) > 0 && p.trial.World.Name() != worldrules.Docker { // which builds them for its containers
 		p.aside(func(ctx context.Context) {
 			for _, program := range programs {
 				if program.Package == "" { // an upgrade to an executable

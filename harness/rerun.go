@@ -20,9 +20,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
+	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
-	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
-	"github.com/rashomon-io/rashomon/internal/trial/settings"
 )
 
 // A Scheduler is a Nemesis whose faults follow from its name, its interval and the trial's seed.

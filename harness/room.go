@@ -8,8 +8,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/observer"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
@@ -28,13 +28,13 @@ var errNoRoom = errors.New("the node serves no more clients")
 
 // fitObservers leaves those of the default observers idle for which the nodes have no connections. It decides that once,
 // before the load, because after a restart any client may be the one that finds no room. It returns the workers' sessions.
-func (c *clients) fitObservers(ctx context.Context, sessions []*load.Session) []*load.Session {
+func (c *clients) fitObservers(ctx context.Context, sessions []*clientload.Session) []*clientload.Session {
 	t, nodes := c.trial, len(c.trial.layout.serving)
 	if t.observerCount() == 0 || t.Concurrency != t.defaultConcurrency() {
 		return sessions
 	}
 	spare, kept := c.spare(), t.Concurrency
-	sessions = append(sessions, make([]*load.Session, spare*nodes)...)
+	sessions = append(sessions, make([]*clientload.Session, spare*nodes)...)
 	if limit, found := c.connectionLimit(ctx, sessions); found {
 		active := observer.Within(limit - clientsPerNode - spare)
 		t.idleObservers, kept = (observer.PerNode-active)*nodes, clientsPerNode*nodes
@@ -63,7 +63,7 @@ func (c *clients) spare() int {
 
 // connectionLimit adds one client after another at each node, until one fails while the node's first is still served.
 // The nodes advance together, because they may share the limit of a dependency.
-func (c *clients) connectionLimit(ctx context.Context, sessions []*load.Session) (perNode int, found bool) {
+func (c *clients) connectionLimit(ctx context.Context, sessions []*clientload.Session) (perNode int, found bool) {
 	nodes, began := c.trial.layout.serving, time.Now()
 	silent := make([]bool, len(nodes))
 	for ; perNode*len(nodes) < len(sessions) && time.Since(began) < roomBudget; perNode++ {
@@ -89,10 +89,10 @@ func (c *clients) connectionLimit(ctx context.Context, sessions []*load.Session)
 }
 
 // served reports whether a read succeeds. Like a worker, it opens a missing session and drops one after an unknown outcome.
-func (c *clients) served(ctx context.Context, session **load.Session, read history.Operation) bool {
+func (c *clients) served(ctx context.Context, session **clientload.Session, read history.Operation) bool {
 	ctx, cancel := context.WithTimeout(ctx, roomTimeout)
 	defer cancel()
-	open := func(ctx context.Context) (*load.Session, error) { return c.session(ctx, read.Node, false) }
+	open := func(ctx context.Context) (*clientload.Session, error) { return c.session(ctx, read.Node, false) }
 	for try := 0; try < roomTries && ctx.Err() == nil; try++ {
 		if *session == nil {
 			opened, err := guard.Call(ctx, c.guard, "the target's Open", open)
@@ -102,7 +102,7 @@ func (c *clients) served(ctx context.Context, session **load.Session, read histo
 			*session = opened
 		}
 		invoke := (*session).Invoke
-		_, err := guard.Call(ctx, c.guard, load.DescribeCall(&read), func(ctx context.Context) (history.Value, error) { return invoke(ctx, read) })
+		_, err := guard.Call(ctx, c.guard, clientload.DescribeCall(&read), func(ctx context.Context) (history.Value, error) { return invoke(ctx, read) })
 		if err == nil {
 			return true
 		}
@@ -114,7 +114,7 @@ func (c *clients) served(ctx context.Context, session **load.Session, read histo
 }
 
 // dropSession closes a session, if there is one, without waiting.
-func dropSession(session **load.Session) {
+func dropSession(session **clientload.Session) {
 	if *session != nil {
 		go (*session).Close()
 		*session = nil

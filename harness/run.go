@@ -16,12 +16,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/assertions"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/coverage"
 	"github.com/rashomon-io/rashomon/harness/internal/driving"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
@@ -30,9 +30,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/logtimes"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/inputs"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // A run takes one trial through its phases. It creates the components and calls them in order. No
@@ -61,7 +61,7 @@ type run struct {
 	gated    gated // the cluster as the nemesis sees it
 	changer  *membership.Changer
 	prober   *probing.Prober
-	load     *load.Load
+	load     *clientload.Load
 	source   source
 	pacer    *faultPacer
 	recovery *recovery.Waiter
@@ -183,7 +183,7 @@ func (r *run) build(ctx context.Context, env *runenv.Env) error {
 	for _, note := range r.Target.Notes {
 		r.tell("%s", note)
 	}
-	if fixed := slices.IndexFunc(r.Target.Roles, func(role Role) bool { return role.Port != 0 }); fixed >= 0 && r.World.Name() == choice.Process {
+	if fixed := slices.IndexFunc(r.Target.Roles, func(role Role) bool { return role.Port != 0 }); fixed >= 0 && r.World.Name() == worldrules.Process {
 		return fmt.Errorf("role %s has a fixed port, which local processes cannot have; use the netns, docker or sim world", r.Target.Roles[fixed].Name)
 	}
 	r.watch = newWatch(r.Trial, r.guard, logsIn(r.files))

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 )
 
 // ServedBy reports which node is handling the current operation. A client that follows redirects
@@ -17,4 +17,4 @@ import (
 //
 // ServedBy does nothing if ctx does not belong to an operation, or if node is not a member of the
 // cluster.
-func ServedBy(ctx context.Context, node cluster.Node) { load.ServedBy(ctx, node) }
+func ServedBy(ctx context.Context, node cluster.Node) { clientload.ServedBy(ctx, node) }

@@ -13,11 +13,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
-	"github.com/rashomon-io/rashomon/internal/trial/caller"
-	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
-	"github.com/rashomon-io/rashomon/internal/trial/gotest"
-	"github.com/rashomon-io/rashomon/internal/trial/settings"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/execution/gotest"
+	"github.com/rashomon-io/rashomon/internal/execution/settings"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 

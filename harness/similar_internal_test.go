@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/trial/settings"
+	"github.com/rashomon-io/rashomon/internal/execution/settings"
 )
 
 func TestRedrawnRunHasTheRecordedSettings(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // inWorldTime calls do in virtual time if the world has that. After an error, do may not have returned.
@@ -32,8 +32,8 @@ func (r *run) inWorldTime(ctx context.Context, do func(context.Context)) error {
 // port, as they have in the netns world.
 func (r *run) services() cluster.Services {
 	services := r.withRolePorts(r.Target.Services)
-	if own := r.Target.World; r.isVirtual() && own != nil && own.Name() == choice.Netns {
-		services.Port = cmp.Or(services.Port, choice.UsualPort)
+	if own := r.Target.World; r.isVirtual() && own != nil && own.Name() == worldrules.Netns {
+		services.Port = cmp.Or(services.Port, worldrules.UsualPort)
 	}
 	return services
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/trial/pacing"
+	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 )
 
 // pace lets the stage postpone the step, and reports whether to carry it out. The stage does not see

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // Containers describes a system's nodes in the terms of testcontainers-go. Create it with package
@@ -52,7 +52,7 @@ func (s System) validateProgram(r Role) error {
 		return errors.New("System.Init does not apply to Containers or to an attached cluster")
 	case s.SimulatedMemory != 0 && r.Main != nil:
 		return errors.New("System.SimulatedMemory does not apply to Main")
-	case r.Containers != nil && s.World != nil && s.World.Name() != choice.Sim:
+	case r.Containers != nil && s.World != nil && s.World.Name() != worldrules.Sim:
 		return errors.New("System.World does not apply to Containers, which run in Docker, unless it is sim.World()")
 	case port < 0 || port > math.MaxUint16:
 		return fmt.Errorf("invalid System.Port %d (want 1 to %d)", port, math.MaxUint16)
@@ -88,7 +88,7 @@ func (s System) world(roles description.System) (world cluster.World) {
 		world = combiner.ByRole(byRole)
 	}
 	if world != nil && s.World != nil {
-		return choice.Simulation(world, sim.World())
+		return worldrules.Simulation(world, sim.World())
 	}
 	return cmp.Or(world, s.World)
 }

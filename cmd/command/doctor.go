@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // doctorFiles are a store for one client, and its target file.
@@ -32,8 +32,8 @@ func main() {
 
 // diagnosePackage says whether a Go package runs in the simulation. What needs no compiler is checked first.
 func diagnosePackage(ctx context.Context, quick bool, progress io.Writer) string {
-	target := choice.Target{Package: true, Simulate: true, Obstacle: gobuild.SimulationObstacle(cluster.Program{})}
-	_, obstacle, _ := choice.Host.Choose(target, "") // a default is never an error
+	target := worldrules.Target{Package: true, Simulate: true, Obstacle: gobuild.SimulationObstacle(cluster.Program{})}
+	_, obstacle, _ := worldrules.Host.Choose(target, "") // a default is never an error
 	switch {
 	case obstacle != "":
 		return "no: " + obstacle

@@ -15,11 +15,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -155,7 +155,7 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 func (c Command) huntInRealTime(ctx context.Context, trial spec.Trial) summary.Row {
 	trial.World, trial.Seed, trial.SyncTime, trial.Age = "", 0, 0, 0
 	if _, example, err := hunt.Resolve(ctx, trial, c.catalog()); err == nil && worker.IsVirtual(example.World) {
-		trial.World = choice.Process
+		trial.World = worldrules.Process
 	}
 	row := c.next(slices.Concat([]string{"hunt", trial.Target}, trial.Flags(), []string{"--for", "5m"})...)
 	row.Label = "in real time"

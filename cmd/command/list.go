@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -174,7 +174,7 @@ compiles for minutes, which the first simulated run then need not do.`,
 				if err != nil {
 					return err
 				}
-				if world.Name() == choice.Sim {
+				if world.Name() == worldrules.Sim {
 					if diagnosis.Package = diagnosePackage(ctx, quick, progress); ctx.Err() != nil {
 						return context.Cause(ctx)
 					}

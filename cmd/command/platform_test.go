@@ -12,15 +12,15 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
 // A Go package gets the same world however it is described, and whether it is run or hunted.
 func TestWorldOfPackageByPlatform(t *testing.T) {
-	host := choice.Host
-	t.Cleanup(func() { choice.Host = host })
+	host := worldrules.Host
+	t.Cleanup(func() { worldrules.Host = host })
 	file := filepath.Join(t.TempDir(), "store.yaml")
 	text := "name: store\ngo: example.com/store@v1.0.0\nclient:\n  read: {http: 'GET /{{.Key}}'}\n  write: {http: 'PUT /{{.Key}}', body: '{{.Value}}'}\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -36,10 +36,10 @@ func TestWorldOfPackageByPlatform(t *testing.T) {
 		}
 		return target, err
 	}}
-	for platform, want := range map[choice.Platform]string{
+	for platform, want := range map[worldrules.Platform]string{
 		{OS: "linux", Arch: "amd64"}: "sim", {OS: "linux", Arch: "arm64"}: "sim", {OS: "linux", Arch: "s390x"}: "process", {OS: "darwin", Arch: "arm64"}: "process",
 	} {
-		choice.Host = platform
+		worldrules.Host = platform
 		for _, name := range []string{"file", "system", "plain"} {
 			trial := spec.Trial{Target: name, Workload: "register", Nemesis: "kill"}
 			_, hunted, err := hunt.Resolve(t.Context(), trial, catalog)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/trial/promises"
+	"github.com/rashomon-io/rashomon/internal/execution/promises"
 )
 
 // poolEvidence adds up the promises of a cell's runs. It also returns a copy of the runs, in which those

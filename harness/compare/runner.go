@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/experiment"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/reports"
 )
@@ -18,7 +18,7 @@ import (
 // A runner runs the trials of one system.
 type runner struct {
 	System
-	workers *trials.Workers // nil if they run in this process
+	workers *trialloop.Workers // nil if they run in this process
 }
 
 // forExperiment prepares the system that has this number, counted from 1. If that fails, its trials return the error.
@@ -32,7 +32,7 @@ func (s System) forExperiment(ctx context.Context, number int, options Options) 
 		}
 	}
 	if err == nil && options.Workers && s.described != nil && worker.IsVirtual(example.World) {
-		r.workers = &trials.Workers{Virtual: true, Limit: worker.Limit(example)}
+		r.workers = &trialloop.Workers{Virtual: true, Limit: worker.Limit(example)}
 		r.workers.Binary, err = worker.Self(ctx, s.program, example, options.Progress)
 	}
 	in := func(dir string, seeded bool) func(context.Context, spec.Trial) experiment.Outcome {
@@ -41,9 +41,9 @@ func (s System) forExperiment(ctx context.Context, number int, options Options) 
 			case err != nil:
 				return experiment.Outcome{Err: err}
 			case seeded:
-				return r.run(ctx, timing, filepath.Join(dir, trials.SeededDir(number, s.Name, timing.Seed)))
+				return r.run(ctx, timing, filepath.Join(dir, trialloop.SeededDir(number, s.Name, timing.Seed)))
 			}
-			return r.run(ctx, timing, filepath.Join(dir, trials.NumberedDir(number, s.Name)))
+			return r.run(ctx, timing, filepath.Join(dir, trialloop.NumberedDir(number, s.Name)))
 		}
 	}
 	system.Measure = in(filepath.Join(options.Dir, experiment.MeasurementsDir), false)
@@ -88,7 +88,7 @@ func (r runner) run(ctx context.Context, timing spec.Trial, dir string) (outcome
 }
 
 func (r runner) runInWorker(ctx context.Context, trial spec.Trial, dir string) (outcome experiment.Outcome) {
-	err := r.workers.RunOne(ctx, trial, func(run trials.Run) error {
+	err := r.workers.RunOne(ctx, trial, func(run trialloop.Run) error {
 		if run.NoManifest != nil {
 			return cmp.Or(run.Err, run.NoManifest)
 		}

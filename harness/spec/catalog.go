@@ -16,14 +16,14 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/execution/capability"
+	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
-	"github.com/rashomon-io/rashomon/internal/feature/worlds"
+	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/trial/caller"
-	"github.com/rashomon-io/rashomon/internal/trial/capability"
-	"github.com/rashomon-io/rashomon/internal/trial/settings"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -118,13 +118,13 @@ func (c Catalog) Resolve(ctx context.Context, t Trial) (harness.Trial, error) {
 	}
 	// A replay depends on the world that it names, whereas a default world depends on the faults.
 	if t.World != "" {
-		trial, err = worlds.Choose(ctx, trial, c.worldRequest(t, target))
+		trial, err = worldsetup.Choose(ctx, trial, c.worldRequest(t, target))
 	}
 	if err == nil {
 		trial, err = c.applySettings(withDefaults, trial)
 	}
 	if err == nil && t.World == "" {
-		trial, err = worlds.Choose(ctx, trial, c.worldRequest(t, target))
+		trial, err = worldsetup.Choose(ctx, trial, c.worldRequest(t, target))
 	}
 	if err != nil {
 		return harness.Trial{}, err

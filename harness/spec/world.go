@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/feature/worlds"
+	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -14,7 +14,7 @@ import (
 //
 // Deprecated: Use [Catalog.Resolve], which also considers the faults.
 func (c Catalog) ChooseWorld(t Trial, target harness.Target) (world cluster.World, err error) {
-	trial, err := worlds.Choose(context.Background(), harness.Trial{Target: target, Nemesis: nemesis.None()}, c.worldRequest(t, target))
+	trial, err := worldsetup.Choose(context.Background(), harness.Trial{Target: target, Nemesis: nemesis.None()}, c.worldRequest(t, target))
 	return trial.World, err
 }
 
@@ -26,14 +26,14 @@ func (c Catalog) ChooseWorld(t Trial, target harness.Target) (world cluster.Worl
 // Deprecated: Use [Catalog.Resolve], which does this.
 func (c Catalog) AdaptWorld(ctx context.Context, trial harness.Trial) harness.Trial {
 	if trial.World != nil {
-		trial, _ = worlds.Choose(ctx, trial, c.worldRequest(Trial{}, trial.Target)) // It fails only to find a world.
+		trial, _ = worldsetup.Choose(ctx, trial, c.worldRequest(Trial{}, trial.Target)) // It fails only to find a world.
 	}
 	return trial
 }
 
 // worldRequest asks for the world of t among those of the catalog.
-func (c Catalog) worldRequest(t Trial, target harness.Target) worlds.Request {
-	request := worlds.Request{Name: t.World, Simulate: c.PreferSimulation}
+func (c Catalog) worldRequest(t Trial, target harness.Target) worldsetup.Request {
+	request := worldsetup.Request{Name: t.World, Simulate: c.PreferSimulation}
 	if c.World != nil {
 		request.Lookup = func(name string) (cluster.World, error) {
 			if name != t.World {

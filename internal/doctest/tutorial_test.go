@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 const tutorial = "docs/tutorial.md"
@@ -58,7 +58,7 @@ func TestTutorial(t *testing.T) {
 
 // simulatingShell returns a shell whose rashomon can simulate.
 func simulatingShell(t *testing.T) shell {
-	if !choice.Host.SimulatesPackages() {
+	if !worldrules.Host.SimulatesPackages() {
 		t.Skip("this platform cannot simulate packages")
 	}
 	shell := shell{t: t, bin: t.TempDir(), dir: t.TempDir()}

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // These tests install the command in the two documented ways. They share the build cache and the
@@ -37,7 +37,7 @@ func TestArchive(t *testing.T) {
 	}
 	// Without a go command, the binary cannot build anything from the sources on this machine.
 	checkInstalled(t, filepath.Join(out, name, "rashomon"), version, []string{"PATH=" + t.TempDir()})
-	if choice.Host.SimulatesPackages() {
+	if worldrules.Host.SimulatesPackages() {
 		t.Run("go target file", func(t *testing.T) { checkGoTargetFile(t, filepath.Join(out, name, "rashomon")) })
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/trial/settings"
+	"github.com/rashomon-io/rashomon/internal/execution/settings"
 )
 
 func TestWarmupAndItsOlderName(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -115,7 +115,7 @@ func TestGoKeyErrors(t *testing.T) {
 
 func TestGoDefaultWorld(t *testing.T) {
 	simulated, withAddresses := "sim", "sim"
-	if !choice.Host.SimulatesPackages() {
+	if !worldrules.Host.SimulatesPackages() {
 		simulated, withAddresses = "", "netns"
 	}
 	for file, want := range map[string]string{

@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // A place is what templates are filled in from.
@@ -68,13 +68,13 @@ func (p place) Others(addresses map[cluster.Node]string) map[cluster.Node]string
 func (f *file) fits(r role, world string) error {
 	switch {
 	case world == sim.World().Name():
-	case cluster.Contained(world) && world != choice.Docker && !r.Go.isEmpty():
+	case cluster.Contained(world) && world != worldrules.Docker && !r.Go.isEmpty():
 		return errors.New("go: a Go package cannot run in a pod; use --world sim, process, netns or docker, or replace go with image")
 	case cluster.Contained(world) && r.Go.isEmpty() && r.Image.isEmpty() && f.project == nil:
 		return errors.New("missing key \"image\", which is required to run nodes in containers; add it, or use --world process")
-	case world != choice.Docker && f.project != nil:
+	case world != worldrules.Docker && f.project != nil:
 		return errors.New("a target that uses a Compose file requires --world docker or sim")
-	case world != "" && world != choice.Netns && world != choice.Docker && f.needsAddresses(r) != "":
+	case world != "" && world != worldrules.Netns && world != worldrules.Docker && f.needsAddresses(r) != "":
 		return fmt.Errorf("%s, which requires --world netns, docker or sim", f.needsAddresses(r))
 	}
 	return nil

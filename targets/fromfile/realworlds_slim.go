@@ -8,12 +8,12 @@ import (
 	"os/exec"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
-func dockerWorld() cluster.World { return absentWorld(choice.Docker) }
+func dockerWorld() cluster.World { return absentWorld(worldrules.Docker) }
 
-func netnsWorld() cluster.World { return absentWorld(choice.Netns) }
+func netnsWorld() cluster.World { return absentWorld(worldrules.Netns) }
 
 // An absentWorld has only a name, which is all that the simulation needs of a target's own world.
 type absentWorld string

@@ -8,8 +8,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	nodeprograms "github.com/rashomon-io/rashomon/internal/feature/programs"
-	"github.com/rashomon-io/rashomon/internal/feature/worlds"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 const roleClient = "name: x\nclient: {read: {http: GET /}}\n"
@@ -37,7 +37,7 @@ roles:
 	if api := target.Program(place); !strings.HasSuffix(api.Package, "/api") || !slices.Equal(api.Args, []string{"a:1", "n1=a:1,n2=b:2"}) {
 		t.Errorf("the program of api is %+v", api)
 	}
-	trial, err := worlds.Choose(t.Context(), harness.Trial{Target: target}, worlds.Request{Name: "process"})
+	trial, err := worldsetup.Choose(t.Context(), harness.Trial{Target: target}, worldsetup.Request{Name: "process"})
 	if err == nil || !strings.Contains(err.Error(), "only in containers") {
 		t.Errorf("got the world %v and the error %v", trial.World, err)
 	}
@@ -51,7 +51,7 @@ func TestRolesChooseTheWorld(t *testing.T) {
 		"program: [sh], port: 6379":                   "netns",
 		"image: redis, program: [no-such-executable]": "docker",
 	} {
-		if want == "sim" && choice.Host != (choice.Platform{OS: "linux", Arch: "amd64"}) {
+		if want == "sim" && worldrules.Host != (worldrules.Platform{OS: "linux", Arch: "amd64"}) {
 			want = "only linux/amd64"
 		}
 		target, err := Target(write(t, roleClient+"roles: [{name: db, count: 1, "+db+"}, {name: api, go: .}]"))

@@ -12,7 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // A launcher is a simulated cluster. Launch starts a program as a deterministic process on the
@@ -43,19 +43,19 @@ func (f *file) commandObstacle() string {
 
 // simulationReason says why the simulation is the default.
 func (f *file) simulationReason() string {
-	nodes, world := "the nodes", choice.Process
+	nodes, world := "the nodes", worldrules.Process
 	if slices.ContainsFunc(f.Roles, func(r role) bool { return r.Dependency }) {
 		nodes += " under test"
 	}
 	if f.firstOfRoles(f.needsAddresses) != "" {
-		world = choice.Netns
+		world = worldrules.Netns
 	}
 	return nodes + " are Go packages (--world " + world + " runs them as real processes)"
 }
 
 // simulatesImage reports whether the nodes use their image in the simulation. They do if they would in their default world.
 func (f *file) simulatesImage(r role) bool {
-	return !r.runsOnHost() || !r.Image.isEmpty() && f.Trial.World == choice.Docker || r.lacksProgram ||
+	return !r.runsOnHost() || !r.Image.isEmpty() && f.Trial.World == worldrules.Docker || r.lacksProgram ||
 		f.Drivers != nil && (f.Drivers.Antithesis || f.Drivers.Image != "")
 }
 

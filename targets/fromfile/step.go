@@ -19,7 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // A step is a question to a node, and how its reply is read. It has one of SQL, Redis, HTTP, Run and Go.
@@ -138,7 +138,7 @@ const (
 	httpAnswer  = `{{if and (lt .Status 300) (or (ne .Status 202) (not .Op))}}ok {{.Reply}}` + // which means "not yet"; of members, the list tells when
 		`{{else if and (eq .Status 404) (eq .Op "read" "get")}}ok` +
 		`{{else if and (eq .Status 409) (eq .Op "write" "cas" "create-if-absent" "put" "add" "increment" "enqueue" "dequeue" "append" "delete" "remove" "del")}}` +
-		`unknown: ` + serving.Conflict + `HTTP status {{.Status}}` + // A server that retries an update can conflict with its own first attempt.
+		`unknown: ` + opclass.Conflict + `HTTP status {{.Status}}` + // A server that retries an update can conflict with its own first attempt.
 		`{{else if and .Op (eq .Status 400 409) (or (contains "timeout" (lower .Reply)) (contains "timed out" (lower .Reply)) (contains "leadership lost" (lower .Reply)))}}` +
 		`unknown: HTTP status {{.Status}}` + // Some servers use those for every error.
 		`{{else if and (eq .Status 409 412) (eq .Op "read" "write" "get" "put" "add" "increment" "enqueue" "append" "read-all")}}fail: HTTP status {{.Status}}` + // which have no precondition

@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
@@ -184,7 +184,7 @@ func TestConflict(t *testing.T) {
 		defer server.Close()
 		client := open(t, server, "{cas: {http: PUT /}}")
 		_, err := client.Invoke(t.Context(), history.Operation{Kind: history.CompareAndSet, Input: history.Ints(1, 2)})
-		if err == nil || harness.IsDefinite(err) != seen || errors.Is(err, harness.ErrPrecondition) != seen || strings.HasPrefix(err.Error(), serving.Conflict) == seen {
+		if err == nil || harness.IsDefinite(err) != seen || errors.Is(err, harness.ErrPrecondition) != seen || strings.HasPrefix(err.Error(), opclass.Conflict) == seen {
 			t.Errorf("%d: %v", status, err)
 		}
 	}

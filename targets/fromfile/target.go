@@ -18,9 +18,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/targets/options"
 )
 
@@ -63,8 +63,8 @@ func Target(word string) (harness.Target, error) {
 		f.inherited[i].lacksProgram = f.onlyInImage(r) != ""
 	}
 	target.Services.Port = valueOf(f.Port)
-	if f.Trial.World == choice.Sim && f.Port == nil && f.firstOfRoles(f.needsAddresses) != "" && !slices.ContainsFunc(f.inherited, f.simulatesImage) {
-		target.Services.Port = choice.UsualPort // with which simulated programs have addresses of their own
+	if f.Trial.World == worldrules.Sim && f.Port == nil && f.firstOfRoles(f.needsAddresses) != "" && !slices.ContainsFunc(f.inherited, f.simulatesImage) {
+		target.Services.Port = worldrules.UsualPort // with which simulated programs have addresses of their own
 	}
 	if f.project != nil {
 		target.Services, target.Notes = f.project.Services, f.project.Notes

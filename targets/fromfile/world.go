@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // addressFields are the fields of a place that need a world in which each node has its own address.
@@ -108,7 +108,7 @@ func (f *file) validatePlace(r role) error {
 	if f.Trial.World == "" {
 		return nil
 	}
-	if f.Trial.World != choice.Docker && f.Trial.World != choice.Sim && !r.runsOnHost() {
+	if f.Trial.World != worldrules.Docker && f.Trial.World != worldrules.Sim && !r.runsOnHost() {
 		return errors.New("trial: world: a target without program runs only in docker or sim")
 	}
 	if f.Compose != "" {

@@ -56,7 +56,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/targets/images"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 	"github.com/rashomon-io/rashomon/targets/options"
@@ -161,7 +161,7 @@ func Target(options Options) harness.Target {
 		Join:        all.join,
 		Leave:       all.leave,
 		Members:     all.members,
-		MembersIn:   choice.Netns + "," + choice.Docker,
+		MembersIn:   worldrules.Netns + "," + worldrules.Docker,
 
 		ReplicatedLog: harness.ReplicatedLog{Files: []string{logFiles}, Read: readLog, Forgets: true},
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 const (
@@ -41,14 +41,14 @@ func CheckClient(run *history.Run) ClientMistake {
 		if !o.Answered() || !down.covers(o.Server(), o) {
 			continue
 		}
-		request, sent := serving.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
+		request, sent := opclass.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
 		// A client may hand out IDs from a block that it has reserved, and may know by itself who holds a lock.
 		needsNode := o.Kind != history.Generate && o.Kind != history.Acquire
 		switch {
 		case !sent:
-		case request.Class == serving.Reads:
+		case request.Class == opclass.Reads:
 			reads++
-		case request.Class == serving.Updates && request.Acknowledged() && needsNode:
+		case request.Class == opclass.Updates && request.Acknowledged() && needsNode:
 			updates++
 			if !slices.ContainsFunc(nodes, func(node string) bool { return !down.covers(node, o) }) {
 				withoutAnyNode++

@@ -16,8 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
@@ -55,7 +55,7 @@ func exitsOf(run *history.Run) (all exits) {
 		if explained {
 			undisturbed = max(e.Time-slices.Max(xslices.Map(began, func(s service.Span) time.Duration { return s.To })), 0)
 			inRow := lastAllowed[node] > 0 && e.Time-lastAllowed[node] < runpolicy.Stable+runpolicy.Backoff(math.MaxInt)
-			recovered := record().Requests(serving.Updates, []string{node}, service.Span{From: e.Time - undisturbed + busyNotice, To: e.Time}).Served()
+			recovered := record().Requests(opclass.Updates, []string{node}, service.Span{From: e.Time - undisturbed + busyNotice, To: e.Time}).Served()
 			explained = !recovered && (inRow || undisturbed <= idleNotice)
 		}
 		allowed := explained && e.Mode == marks.Restarted

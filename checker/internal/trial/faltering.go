@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // lateShares returns the shares of the second half of a span, or of all of it where that half has few requests.
@@ -45,7 +45,7 @@ func (r *recovery) checkShares(lapses []service.Lapse) {
 			continue
 		}
 		text := fmt.Sprintf("%s did not recover%s: %s", cmp.Or(l.Node, "The system"), r.when(), describeShare(share, "it"))
-		mayBeRole := stopped && l.Last.Reply == serving.Refused
+		mayBeRole := stopped && l.Last.Reply == opclass.Refused
 		if mayBeRole || r.excused(l.Node) {
 			r.gaps = append(r.gaps, text+".")
 		} else {

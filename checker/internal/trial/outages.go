@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 const (
@@ -95,18 +95,18 @@ func longLapse(run *history.Run, window service.Span, limit time.Duration) (serv
 func firstLongOutage(run *history.Run, record *service.Record, window service.Span, limit time.Duration) (what string, _ service.Outage, found bool) {
 	tooLong := func(o service.Outage) bool { return o.Certain > limit }
 	for _, outage := range record.Outages(record.Nodes(), window) {
-		if tooLong(outage) && (outage.Class == serving.Reads || !hasLocks(run)) {
+		if tooLong(outage) && (outage.Class == opclass.Reads || !hasLocks(run)) {
 			return outage.String(), outage, true
 		}
 	}
 	for _, node := range record.Nodes() {
 		only := []string{node}
 		for _, outage := range record.Outages(only, window) {
-			if run.Manifest.LeaderOnly || outage.Class != serving.Reads || outage.Key != "" || !tooLong(outage) {
+			if run.Manifest.LeaderOnly || outage.Class != opclass.Reads || outage.Key != "" || !tooLong(outage) {
 				continue
 			}
 			servedBefore := record.Requests(outage.Class, only, service.Span{To: outage.From}).Served()
-			if asked := record.Requests(outage.Class, only, outage.Span); servedBefore && 2*asked.Replies[serving.TimedOut] > asked.Count() {
+			if asked := record.Requests(outage.Class, only, outage.Span); servedBefore && 2*asked.Replies[opclass.TimedOut] > asked.Count() {
 				return node + " answered no reads", outage, true
 			}
 		}
@@ -125,7 +125,7 @@ func exampleError(run *history.Run, outage service.Outage) (clause string) {
 		if o.Error == "" || !outage.Contains(o.Invoke) || clause != "" && o.Complete >= outage.To-service.Noticeable || outage.Key != "" && o.Key != outage.Key {
 			continue
 		}
-		request, sent := serving.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
+		request, sent := opclass.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
 		if class, measured := request.Measured(); sent && measured && class == outage.Class {
 			clause = "; example error: " + sentence.OneLine(o.Error)
 		}

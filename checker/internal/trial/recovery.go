@@ -15,8 +15,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // minUnanswered is the number of requests that show that a node does not serve. Fewer may fail on old connections.
@@ -181,7 +181,7 @@ func (r *recovery) checkGroup(l service.Lapse) {
 	}
 	text := fmt.Sprintf("answered none of %d %ss after %s, although it served other requests; example error: %s",
 		l.Failures, l.Group, sentence.Seconds(r.since), sentence.OneLine(l.Last.Error))
-	mayBeRole := l.Last.Reply == serving.Refused && !l.NeverDemoted
+	mayBeRole := l.Last.Reply == opclass.Refused && !l.NeverDemoted
 	if !r.awaited(l.Node) || !l.ServedBefore || mayBeRole || r.excused(l.Node) {
 		r.gaps = append(r.gaps, fmt.Sprintf("%s %s.", l.Node, text))
 		return

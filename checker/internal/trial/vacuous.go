@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // Fewer operations than enough, or a smaller share of them than enoughShare,
@@ -137,7 +137,7 @@ func idle(run *history.Run) string {
 			unclear := meaning == history.Meaning{}
 			observed = observed || unclear || meaning.Observes()
 			updated = updated || unclear || meaning.Updates
-		case serving.IsRefused(o) && !o.Answered():
+		case opclass.IsRefused(o) && !o.Answered():
 			refused[o.Kind]++
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"maps"
 	"slices"
 
@@ -41,7 +41,7 @@ func fewAnswers(run *history.Run, s statistics.Statistics) []string {
 func conflicts(run *history.Run) []string {
 	count, kind := 0, history.Kind("")
 	for o := range run.History.Each() {
-		if o.Outcome == history.Info && serving.IsRefused(o) {
+		if o.Outcome == history.Info && opclass.IsRefused(o) {
 			count, kind = count+1, cmp.Or(kind, o.Kind)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/failover"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // Available checks that no outage outlasts the bound while the needed nodes are up and connected.
@@ -82,7 +82,7 @@ func (b *outageBound) check(nodes []string, windows []calm.Window) {
 			span.From = min(span.From, max(b.run.Healed(), load.To-b.record.Interval()))
 		}
 		if span.Length() > b.bound.Time || awaited {
-			for _, class := range serving.Classes {
+			for _, class := range opclass.Classes {
 				b.Evidence += b.record.Requests(class, nodes, span).Count()
 			}
 			b.underFault = b.underFault || w.Faulty && span.Length() > b.bound.Time

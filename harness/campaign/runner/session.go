@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 )
 
 // A session is the state of one call of [Runner.Run]. A resumed campaign has several.
@@ -24,7 +24,7 @@ type session struct {
 	*Runner
 	database    *campaign.Database
 	lock        *os.File // keeps other processes from running the campaign
-	series      map[campaign.Cell]*trials.Series
+	series      map[campaign.Cell]*trialloop.Series
 	previous    []campaign.Run // of the previous campaign with the same name
 	began       time.Time
 	spentBefore time.Duration // in earlier sessions
@@ -52,7 +52,7 @@ func failureOf(run campaign.Run) failure {
 
 // openSession starts or resumes the campaign. The caller must close the session's lock.
 func (r *Runner) openSession(database *campaign.Database) (s *session, err error) {
-	s = &session{Runner: r, database: database, began: time.Now(), series: map[campaign.Cell]*trials.Series{}, saved: map[failure]int{}}
+	s = &session{Runner: r, database: database, began: time.Now(), series: map[campaign.Cell]*trialloop.Series{}, saved: map[failure]int{}}
 	stored, err := database.Campaigns("")
 	if err != nil {
 		return nil, err

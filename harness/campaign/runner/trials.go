@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/reports"
@@ -24,8 +24,8 @@ const savedRuns = 3
 
 // runTrials runs the remaining trials, until the time is up or ctx ends.
 func (s *session) runTrials(ctx context.Context) error {
-	loop := trials.Loop{Parallel: s.options.Parallel}
-	byKind, cells := map[workerKind]*trials.Workers{}, map[*trials.Series]*cell{}
+	loop := trialloop.Loop{Parallel: s.options.Parallel}
+	byKind, cells := map[workerKind]*trialloop.Workers{}, map[*trialloop.Series]*cell{}
 	for _, c := range s.cells {
 		workers := byKind[c.workers]
 		if workers == nil {
@@ -33,10 +33,10 @@ func (s *session) runTrials(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			workers = &trials.Workers{Binary: binary, Virtual: worker.IsVirtual(c.example.World)}
+			workers = &trialloop.Workers{Binary: binary, Virtual: worker.IsVirtual(c.example.World)}
 			byKind[c.workers], loop.Workers = workers, append(loop.Workers, workers)
 		}
-		series, limit := &trials.Series{Workers: workers, Trial: c.trial}, worker.Limit(c.example)
+		series, limit := &trialloop.Series{Workers: workers, Trial: c.trial}, worker.Limit(c.example)
 		if s.options.Hunt {
 			config := mix.NewConfig(s.catalog, c.trial, c.example, workers.Binary.Repeats)
 			config.Ages, config.Run = workers.Ages, workers.Run
@@ -48,7 +48,7 @@ func (s *session) runTrials(ctx context.Context) error {
 	if s.options.For > 0 {
 		loop.Deadline = s.began.Add(s.options.For - s.spentBefore)
 	}
-	loop.Next = func() (*trials.Series, uint64) {
+	loop.Next = func() (*trialloop.Series, uint64) {
 		key, seed, _ := s.order.Next() // the zero cell has no series
 		return s.series[key], seed
 	}
@@ -56,7 +56,7 @@ func (s *session) runTrials(ctx context.Context) error {
 		campaign: codecoverage.Campaign(filepath.Join(s.options.Dir, s.campaign.ID)), shard: s.options.Shard.Index,
 		tallies: map[string]*codecoverage.Tally{},
 	}
-	loop.Done = func(trial trials.Run) error {
+	loop.Done = func(trial trialloop.Run) error {
 		c := cells[trial.Series]
 		return errors.Join(s.record(c, trial), coverage.add(c.key.Target, trial.Dir))
 	}
@@ -65,7 +65,7 @@ func (s *session) runTrials(ctx context.Context) error {
 }
 
 // record adds a trial to the database, and saves its directory if it is among the first of its kind.
-func (s *session) record(c *cell, trial trials.Run) error {
+func (s *session) record(c *cell, trial trialloop.Run) error {
 	run := runOf(trial)
 	run.Campaign, run.Cell, run.Seed, run.Started, run.Took = s.campaign.ID, c.key, trial.Trial.Seed, trial.Began, trial.Took
 	run = s.admit(c, run, trial.NoManifest == nil)
@@ -87,7 +87,7 @@ func (s *session) admit(c *cell, run campaign.Run, hasDir bool) campaign.Run {
 	defer s.mu.Unlock()
 	saved := s.saved[failureOf(run)]
 	if hasDir && run.IsNoPass() && saved < savedRuns {
-		run.Dir = filepath.Join(s.campaign.ID, trials.SeededDir(c.number, c.key.Target+"-"+c.key.Workload, run.Seed))
+		run.Dir = filepath.Join(s.campaign.ID, trialloop.SeededDir(c.number, c.key.Target+"-"+c.key.Workload, run.Seed))
 	}
 	if len(run.Anomalies) > 0 && saved == 0 {
 		oneline.Fprintf(s.options.Progress, "%s %s %s seed %d: %s\n", c.key.Target, c.key.Workload, c.key.Nemesis, run.Seed, run.Anomalies[0])
@@ -96,7 +96,7 @@ func (s *session) admit(c *cell, run campaign.Run, hasDir bool) campaign.Run {
 	return run
 }
 
-func runOf(trial trials.Run) campaign.Run {
+func runOf(trial trialloop.Run) campaign.Run {
 	result := trial.Result
 	if trial.Crash != nil && result.Verdict == "" {
 		result = checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{*trial.Crash}}
@@ -112,7 +112,7 @@ func runOf(trial trials.Run) campaign.Run {
 }
 
 // saveRun copies the run directory to dir, replacing what a killed session may have left there.
-func saveRun(dir string, trial trials.Run) error {
+func saveRun(dir string, trial trialloop.Run) error {
 	if err := fileversion.CheckDir(dir); err != nil {
 		return err
 	}

@@ -19,14 +19,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 
 const (
 	// usualPort is what every node serves, at an address of its own; further ports
 	// follow it.
-	usualPort = services.UsualPort
+	usualPort = containerrules.UsualPort
 	// data is where a node's own volume is mounted.
 	data = agent.Data
 )

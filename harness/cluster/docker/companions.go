@@ -13,14 +13,14 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 
 // newStartup returns what orders the starts of the nodes and the companions. Each companion is one container in the
 // network of the nodes, beyond the reach of agents.
-func (c *containers) newStartup() *services.Startup {
-	return services.NewStartup(c.spec, services.World{
+func (c *containers) newStartup() *containerrules.Startup {
+	return containerrules.NewStartup(c.spec, containerrules.World{
 		StartNode: c.Start, RunCompanion: c.runCompanion, Report: c.report,
 		Execute: func(ctx context.Context, name string, command []string) error {
 			return c.engine.execute(ctx, c.containerOf(name), command)
@@ -102,7 +102,7 @@ func (c *containers) createCompanion(ctx context.Context, name string) (id strin
 	return id, errors.Join(c.engine.write(ctx, id, program.Container.Files), c.engine.write(ctx, id, program.Files))
 }
 
-// runCompanion implements services.World's RunCompanion.
+// runCompanion implements containerrules.World's RunCompanion.
 func (c *containers) runCompanion(life context.Context, name string, start int, started func()) (failure string, exited bool) {
 	output, err := logs.OpenOutput(filepath.Join(c.spec.Logs, name), name, fmt.Sprintf("start %d", start))
 	if err != nil {

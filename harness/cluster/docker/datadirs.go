@@ -12,7 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 )
 
 // # Data directories
@@ -26,7 +26,7 @@ import (
 // dataDirs returns the directories to put on a node's disk, or nil if Place.Data is the only one and has no other
 // volume at or below it. The disk would hide the files of such a volume, so they must be copied.
 func dataDirs(program cluster.Program, imageVolumes []string, shared map[string]bool) ([]string, error) {
-	dirs, err := services.DataDirs(program, imageVolumes, shared, path.Dir(binary), agent.DiskRoot)
+	dirs, err := containerrules.DataDirs(program, imageVolumes, shared, path.Dir(binary), agent.DiskRoot)
 	volumes := slices.Concat(imageVolumes, slices.Collect(maps.Keys(program.Container.Volumes)))
 	nested := slices.ContainsFunc(volumes, func(dir string) bool { return strings.HasPrefix(path.Join("/", dir), data+"/") })
 	if len(dirs) == 1 && program.Container.Volumes[data] == "" && !nested {
@@ -60,7 +60,7 @@ func (n *node) stored(name string) string {
 	if !path.IsAbs(name) {
 		absolute = data + "/" + name
 	}
-	if services.WithinAny(absolute, n.dataDirs) {
+	if containerrules.WithinAny(absolute, n.dataDirs) {
 		return agent.DiskRoot + absolute
 	}
 	return absolute

@@ -13,7 +13,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -22,7 +22,7 @@ func TestDataDirs(t *testing.T) {
 		Volumes:  map[string]string{"/state": "own", "/srv/certs": "certs"},
 		Settings: cluster.Settings{Tmpfs: map[string]string{"/cache": ""}},
 	}
-	shared := services.SharedVolumes(
+	shared := containerrules.SharedVolumes(
 		map[string]cluster.Program{"n1": {Container: container}},
 		map[string]cluster.Program{"setup": {Container: cluster.Container{Volumes: map[string]string{"/out": "certs"}}}})
 	image := []string{"/data", "/data/wal", "/var/lib/db/", "/var/lib/db-2", "/var/lib/db/wal", "/var/log/db", "/cache", "/srv"}

@@ -17,8 +17,8 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 	"github.com/rashomon-io/rashomon/internal/world/equivalent"
 )
 
@@ -91,7 +91,7 @@ func (c *containers) describeNodes(ctx context.Context) error {
 		}
 		c.network, storage[name] = described.network.Network, cluster.Program{Container: described.storage}
 	}
-	c.shared = services.SharedVolumes(storage)
+	c.shared = containerrules.SharedVolumes(storage)
 	c.shared[hostMount], c.shared[anonymousVolume] = true, false
 	if c.network == "" {
 		return nil

@@ -86,10 +86,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 )
 
 // closeTimeout bounds how long Close tries to remove everything.
@@ -171,7 +171,7 @@ type containers struct {
 	createdVolumes sync.Map // see createVolumes
 
 	forwards *forward.Table
-	startup  *services.Startup
+	startup  *containerrules.Startup
 	shared   map[string]bool       // volumes that containers may use at the same time
 	built    map[string]string     // the IDs of Services.Builds, by name
 	static   map[string]netip.Addr // the addresses of nodes and companions; nil if the engine chooses
@@ -293,7 +293,7 @@ func (c *containers) createBesideHolders(ctx context.Context) error {
 		}
 	}
 	if c.run == nil {
-		c.shared = services.ConcurrentVolumes(programs, c.spec.Services)
+		c.shared = containerrules.ConcurrentVolumes(programs, c.spec.Services)
 	}
 	// A pull takes its time, and leaves nothing of ours when interrupted.
 	pulled := map[string]bool{"": true}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
@@ -20,8 +20,8 @@ func (n *node) choosePorts(ctx context.Context) (err error) {
 	if n.custom != nil {
 		describedPort = cmp.Or(n.custom.described.port, usualPort)
 	}
-	n.ports, err = services.Ports(n.spec, n.name, describedPort, func() (program cluster.Program, image imagefiles.Image, err error) {
-		if program, err = n.spec.ProgramAt(n.provisionalPlace(services.PeersPort)); err != nil {
+	n.ports, err = containerrules.Ports(n.spec, n.name, describedPort, func() (program cluster.Program, image imagefiles.Image, err error) {
+		if program, err = n.spec.ProgramAt(n.provisionalPlace(containerrules.PeersPort)); err != nil {
 			return program, image, fmt.Errorf("%s: %w", n.name, err)
 		}
 		if program.Container.Image == "" {

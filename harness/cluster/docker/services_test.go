@@ -19,10 +19,10 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 )
 
 func dirWith(t *testing.T, files map[string]string) string {
@@ -207,7 +207,7 @@ func TestVolumeSharedWithCompletedJobsIsPrivate(t *testing.T) {
 		return program
 	}
 	programs := map[cluster.Node]cluster.Program{"n1": mounts("data", "socket", "certs"), "n2": mounts("certs")}
-	shared := services.ConcurrentVolumes(programs, cluster.Services{
+	shared := containerrules.ConcurrentVolumes(programs, cluster.Services{
 		Companions: map[string]cluster.Program{"job": mounts("data", "certs"), "sidecar": mounts("socket")},
 		After:      map[string]map[string]cluster.Stage{"n1": {"job": cluster.Completed, "sidecar": cluster.Started}},
 	})

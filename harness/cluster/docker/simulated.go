@@ -17,7 +17,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/world/equivalent"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
@@ -38,7 +38,7 @@ type simulatedWorld struct {
 func (w simulatedWorld) Simulated(cluster.Deterministic) cluster.World { return w }
 
 func (w simulatedWorld) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
-	target, port, waits := spec, cmp.Or(spec.Services.Port, services.UsualPort), map[cluster.Node]startWait{}
+	target, port, waits := spec, cmp.Or(spec.Services.Port, containerrules.UsualPort), map[cluster.Node]startWait{}
 	spec.Services.Hosts, spec.Services.Builds = map[string]cluster.Host{}, map[string]cluster.Build{}
 	spec.Services.Checks = map[string]cluster.Check{}
 	maps.Copy(spec.Services.Checks, target.Services.Checks)

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -32,12 +32,12 @@ import (
 type simulation struct {
 	spec    cluster.Spec
 	network *network
-	nodes   map[cluster.Node]*node // including the companions
-	hosts   []string               // the names of the nodes, and then those of the companions
-	startup *services.Startup      // nil unless the nodes run images
-	system  *system                // nil if the nodes use Run
-	outside outside                // where packages are built
-	lives   sync.WaitGroup         // that have not ended, and calls of Spec.Exited
+	nodes   map[cluster.Node]*node  // including the companions
+	hosts   []string                // the names of the nodes, and then those of the companions
+	startup *containerrules.Startup // nil unless the nodes run images
+	system  *system                 // nil if the nodes use Run
+	outside outside                 // where packages are built
+	lives   sync.WaitGroup          // that have not ended, and calls of Spec.Exited
 	closing sync.Once
 	failure error
 
@@ -58,7 +58,7 @@ type simulation struct {
 }
 
 // mainPort is the number of each node's main port; the further ones follow.
-const mainPort = services.UsualPort
+const mainPort = containerrules.UsualPort
 
 // past begins the addresses that lead past all links.
 const past = "past-links."

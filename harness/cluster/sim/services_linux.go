@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
 	"github.com/rashomon-io/rashomon/internal/world/commands"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
@@ -36,11 +36,11 @@ func checkServices(all cluster.Services, programs map[string]cluster.Program) er
 // chooseImagePorts sets the numbers of a node's ports as the docker world does.
 func (sys *system) chooseImagePorts(n *node, usual cluster.Place) error {
 	s := sys.simulation
-	usual.Data, usual.Peers = services.Data, maps.Clone(usual.Peers)
+	usual.Data, usual.Peers = containerrules.Data, maps.Clone(usual.Peers)
 	for name := range usual.Peers {
-		usual.Peers[name] = s.ipAddress(name, services.PeersPort)
+		usual.Peers[name] = s.ipAddress(name, containerrules.PeersPort)
 	}
-	ports, err := services.Ports(s.spec, usual.Node, 0, func() (cluster.Program, imagefiles.Image, error) {
+	ports, err := containerrules.Ports(s.spec, usual.Node, 0, func() (cluster.Program, imagefiles.Image, error) {
 		program, err := s.spec.ProgramAt(usual)
 		if err != nil || !n.contained {
 			return program, imagefiles.Image{}, err
@@ -72,7 +72,7 @@ func (m *machine) contain() {
 // startServices starts the companions, and returns the cluster of a simulation whose nodes run images.
 func (s *simulation) startServices() cluster.Cluster {
 	c := containers{s}
-	s.startup = services.NewStartup(s.spec, services.World{
+	s.startup = containerrules.NewStartup(s.spec, containerrules.World{
 		StartNode: s.Start, RunCompanion: s.runCompanion,
 		Execute: func(ctx context.Context, name string, command []string) error {
 			var output bytes.Buffer
@@ -100,7 +100,7 @@ func (s *simulation) startServices() cluster.Cluster {
 	return c
 }
 
-// runCompanion implements services.World's RunCompanion.
+// runCompanion implements containerrules.World's RunCompanion.
 func (s *simulation) runCompanion(ctx context.Context, name string, _ int, started func()) (failure string, exited bool) {
 	n, ended := s.nodes[name], make(chan string, 1)
 	n.onCrash = func(_ cluster.Node, status string) { ended <- status }

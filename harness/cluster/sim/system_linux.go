@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
@@ -136,7 +136,7 @@ func (s *simulation) startSystem(seed uint64, programs map[string]cluster.Progra
 		place := n.place
 		place.Data = path.Join(nodeRoot, name, "data")
 		if n.contained {
-			place.Data = services.Data
+			place.Data = containerrules.Data
 		}
 		if err := os.MkdirAll(backing, 0o700); err != nil {
 			return err

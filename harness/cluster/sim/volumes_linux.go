@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/services"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 )
 
@@ -23,7 +23,7 @@ type sharedVolumes struct {
 // newSharedVolumes returns the shared volumes of the programs.
 func (sys *system) newSharedVolumes(programs map[string]cluster.Program) (v sharedVolumes, err error) {
 	s := sys.simulation
-	v = sharedVolumes{names: services.SharedVolumes(programs), diskFaults: slices.Contains(s.spec.Faults, cluster.DiskFault)}
+	v = sharedVolumes{names: containerrules.SharedVolumes(programs), diskFaults: slices.Contains(s.spec.Faults, cluster.DiskFault)}
 	if !slices.Contains(slices.Collect(maps.Values(v.names)), true) {
 		return v, nil
 	}
@@ -43,7 +43,7 @@ func (sys *system) newSharedVolumes(programs map[string]cluster.Program) (v shar
 
 // dataDirs returns the directories of a container that are on its own disk.
 func (v sharedVolumes) dataDirs(program cluster.Program, imageVolumes []string) ([]string, error) {
-	dirs, err := services.DataDirs(program, imageVolumes, v.names)
+	dirs, err := containerrules.DataDirs(program, imageVolumes, v.names)
 	if err != nil && v.disk != nil && !v.diskFaults { // Nothing depends on where they are.
 		return nil, nil
 	}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 )
 
 func TestRecoveredIsTheHealthCheckOfEveryNode(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
@@ -33,9 +33,9 @@ const (
 
 // Reads issues a trial's final operations. The load must have stopped.
 type Reads struct {
-	Load      *load.Load
+	Load      *clientload.Load
 	Limits    limits.Limits
-	Generator func(worker int) load.Generator // returns a worker's final operations
+	Generator func(worker int) clientload.Generator // returns a worker's final operations
 	// HasFailed reports whether the history so far breaks the claim.
 	HasFailed func(context.Context) bool
 	// AfterFailure then limits the default wait in real time, which can only add lost updates to the result.

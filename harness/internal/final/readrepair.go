@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
@@ -58,9 +58,9 @@ func (f Reads) readUntilRepaired(ctx context.Context, key string) bool {
 
 // readKey reads a register through every worker, and reports whether the answers differ and whether they came promptly.
 func (f Reads) readKey(ctx context.Context, key string) (disagree, answered bool) {
-	f.Generator = func(int) load.Generator {
-		return once(func(*load.Round, time.Duration, *history.Operation) (load.Step, bool) {
-			return load.Step{Operation: history.Operation{Kind: history.Read, Key: key}}, true
+	f.Generator = func(int) clientload.Generator {
+		return once(func(*clientload.Round, time.Duration, *history.Operation) (clientload.Step, bool) {
+			return clientload.Step{Operation: history.Operation{Kind: history.Read, Key: key}}, true
 		})
 	}
 	began := f.Load.Recorder.Now()

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
@@ -17,7 +17,7 @@ func (f Reads) ReadOnce(ctx context.Context, timeout time.Duration) {
 	defer cancel()
 	concurrently.Sleep(ctx, MinPause)
 	f.Load.Reconnect()
-	f.Load.FinalRound(ctx, func(worker int) load.Generator { return once(f.Generator(worker)) }, false, 0)
+	f.Load.FinalRound(ctx, func(worker int) clientload.Generator { return once(f.Generator(worker)) }, false, 0)
 }
 
 // AwaitSame gives restarted nodes some time to apply their logs, and returns the last round of reads.
@@ -31,9 +31,9 @@ func (f Reads) AwaitSame(ctx context.Context) settle.Result {
 }
 
 // once returns a generator that ends after the first step of next.
-func once(next load.Generator) load.Generator {
+func once(next clientload.Generator) clientload.Generator {
 	turns := 0
-	return func(round *load.Round, now time.Duration, previous *history.Operation) (load.Step, bool) {
+	return func(round *clientload.Round, now time.Duration, previous *history.Operation) (clientload.Step, bool) {
 		step, ok := next(round, now, previous)
 		turns++
 		return step, ok && turns == 1

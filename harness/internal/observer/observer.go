@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
-	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
 )
 
 // PerNode is the greatest number of observers at one node. Two of them read and two update, so that each pair keeps its
@@ -49,7 +49,7 @@ type Config struct {
 	// Interval returns the present time between two observations of a class.
 	Interval func() time.Duration
 	// Failing returns a key that has been failing and that the node should try again now.
-	Failing func(node string, class serving.Class, usable func(key string) bool) (string, bool)
+	Failing func(node string, class opclass.Class, usable func(key string) bool) (string, bool)
 	// Unread reports whether a key must not be read.
 	Unread func(key string) bool
 }
@@ -71,7 +71,7 @@ type Observers struct {
 // A node is what the observers know of one.
 type node struct {
 	answered time.Duration // the last invocation that it has answered
-	asked    [len(serving.Classes)]time.Duration
+	asked    [len(opclass.Classes)]time.Duration
 	reads    int           // of heartbeats
 	followed time.Duration // when it last got an operation on another key
 	// leads means that it has acknowledged an update and refused none since, and failsReads that its last read failed.
@@ -80,10 +80,10 @@ type node struct {
 
 // noteRole takes note of what an operation shows about the node's role.
 func (n *node) noteRole(o *history.Operation) {
-	request, sent := serving.RequestOf(o, kvop.Kinds, 0)
+	request, sent := opclass.RequestOf(o, kvop.Kinds, 0)
 	switch {
-	case !sent, request.Class == serving.Auxiliary:
-	case request.Class == serving.Reads:
+	case !sent, request.Class == opclass.Auxiliary:
+	case request.Class == opclass.Reads:
 		n.failsReads = !o.Answered()
 	case o.Outcome == history.OK:
 		n.leads = true
@@ -111,7 +111,7 @@ func (all *Observers) node(name string) *node {
 func (all *Observers) Rate(now time.Duration) float64 {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	interval, streams := all.Interval(), len(serving.Classes)*all.Slots
+	interval, streams := all.Interval(), len(opclass.Classes)*all.Slots
 	if all.PerSlot == 1 {
 		streams = all.Slots
 	}
@@ -179,7 +179,7 @@ type Observer struct {
 	value      int64         // the last that it has written; each worker uses its own residue class
 	due        time.Duration // of its next turn
 	step       step
-	class      serving.Class
+	class      opclass.Class
 	asked      int    // the slot whose heartbeat it has read
 	key        string // to which it is returning
 }
@@ -198,7 +198,7 @@ const (
 func (all *Observers) Observer(worker int) *Observer {
 	o := &Observer{all: all, slot: worker % all.Slots, rank: (worker - all.First()) / all.Slots, value: int64(worker)}
 	if o.rank%2 == 0 && all.PerSlot > 1 {
-		o.class = serving.Updates
+		o.class = opclass.Updates
 	}
 	return o
 }
@@ -225,8 +225,8 @@ func (o *Observer) Next(node string, now time.Duration, previous *history.Operat
 // plan moves to the observer's next turn. The turns of all nodes are spread evenly over an interval.
 func (o *Observer) plan(now time.Duration) {
 	all := o.all
-	half := all.Interval() / time.Duration(len(serving.Classes))
-	period := half * time.Duration(max(all.PerSlot, len(serving.Classes)))
+	half := all.Interval() / time.Duration(len(opclass.Classes))
+	period := half * time.Duration(max(all.PerSlot, len(opclass.Classes)))
 	offset := half*time.Duration(o.rank) + half*time.Duration(o.slot+1)/time.Duration(all.Slots+1)
 	o.due = (now-offset+period)/period*period + offset
 }
@@ -244,13 +244,13 @@ func (o *Observer) heartbeat(name string, now time.Duration) (history.Operation,
 	// A node that stays silent is asked less often, so that it can work off its backlog.
 	tooSoon := now-n.asked[o.class] < service.Pause(0, now-n.answered)
 	// A standby may answer reads, but the claim of a system in which only the leader serves does not cover those.
-	standby := all.LeaderOnly && o.class == serving.Reads && !n.leads && !n.failsReads
+	standby := all.LeaderOnly && o.class == opclass.Reads && !n.leads && !n.failsReads
 	// Until the first answer there is nothing to measure, and more requests could keep a slow system from giving one.
 	if leaderElsewhere || tooSoon || standby || !all.began {
 		return history.Operation{}, false
 	}
 	n.asked[o.class], o.step = now, beat
-	if o.class == serving.Updates {
+	if o.class == opclass.Updates {
 		return all.Plan.Update(o.slot, o.fresh()), true
 	}
 	o.asked = o.slot
@@ -271,7 +271,7 @@ func (o *Observer) followUp(name string, now time.Duration, previous *history.Op
 	all := o.all
 	switch {
 	case o.step != beat || previous == nil:
-	case o.class == serving.Updates:
+	case o.class == opclass.Updates:
 		all.noteUpdate(o.slot, previous)
 	case all.Plan.OwnKeys && !all.Plan.Registers:
 		all.noteRead(o.asked, previous)
@@ -281,11 +281,11 @@ func (o *Observer) followUp(name string, now time.Duration, previous *history.Op
 	}
 	switch o.step {
 	case beat:
-		if o.class == serving.Updates || all.PerSlot == 1 {
-			o.key, o.step = all.keyToReturnTo(name, serving.Updates, now), readBeforeUpdate
+		if o.class == opclass.Updates || all.PerSlot == 1 {
+			o.key, o.step = all.keyToReturnTo(name, opclass.Updates, now), readBeforeUpdate
 		}
-		if o.class == serving.Reads && (o.step == beat || o.key == "") {
-			o.key, o.step = all.keyToReturnTo(name, serving.Reads, now), returned
+		if o.class == opclass.Reads && (o.step == beat || o.key == "") {
+			o.key, o.step = all.keyToReturnTo(name, opclass.Reads, now), returned
 		}
 		if o.key == "" {
 			break
@@ -334,14 +334,14 @@ func (all *Observers) isStale(node, key string) bool {
 }
 
 // keyToReturnTo returns a key that fails or is stale, or "".
-func (all *Observers) keyToReturnTo(name string, class serving.Class, now time.Duration) string {
+func (all *Observers) keyToReturnTo(name string, class opclass.Class, now time.Duration) string {
 	usable := func(key string) bool {
-		return !all.Unread(key) && (class == serving.Reads || !all.isStale(name, key)) // A stale key is not written.
+		return !all.Unread(key) && (class == opclass.Reads || !all.isStale(name, key)) // A stale key is not written.
 	}
 	key, ok := all.Failing(name, class, usable)
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if !ok && class == serving.Reads {
+	if !ok && class == opclass.Reads {
 		key, ok = all.stale.due(name, now, all.Interval())
 	}
 	if !ok {

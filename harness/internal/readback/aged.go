@@ -11,9 +11,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/final"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
@@ -24,7 +24,7 @@ type Aged struct {
 	Workload   string // the name of the workload that wrote it, or "" if that is unknown
 	LeaderOnly bool   // whether one node's answer is enough
 	// Open returns a session of that workload.
-	Open func(context.Context, cluster.Node) (*load.Session, error)
+	Open func(context.Context, cluster.Node) (*clientload.Session, error)
 }
 
 // An agedRead is a read of one key of the sample through one node.
@@ -95,7 +95,7 @@ func (c Check) awaitAged(ctx context.Context, reads []*agedRead) (wrong []*agedR
 
 // readAged makes those of the reads that go through the node, up to the first error.
 func (c Check) readAged(ctx context.Context, node cluster.Node, reads []*agedRead) error {
-	var session *load.Session
+	var session *clientload.Session
 	for _, read := range reads {
 		if read.node != node {
 			continue
@@ -105,7 +105,7 @@ func (c Check) readAged(ctx context.Context, node cluster.Node, reads []*agedRea
 		ctx, cancel := context.WithTimeout(ctx, max(c.Limits.Client, final.Patience))
 		var err error
 		if session == nil {
-			if session, err = guard.Call(ctx, c.Load.Guard, "the target's Open", func(ctx context.Context) (*load.Session, error) { return c.Aged.Open(ctx, node) }); err == nil {
+			if session, err = guard.Call(ctx, c.Load.Guard, "the target's Open", func(ctx context.Context) (*clientload.Session, error) { return c.Aged.Open(ctx, node) }); err == nil {
 				defer session.Close()
 			}
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
@@ -41,11 +41,11 @@ type Sample struct {
 
 // NewSample makes the generators of the named workload write the sample. Each key has one writer, and some are
 // overwritten much later. maxWorkers keeps the values of different workers apart.
-func NewSample(workload string, generators []load.Generator, maxWorkers int64) *Sample {
+func NewSample(workload string, generators []clientload.Generator, maxWorkers int64) *Sample {
 	s := &Sample{values: map[string]int64{}}
 	for worker, next := range generators {
 		var turns int64
-		generators[worker] = func(round *load.Round, now time.Duration, previous *history.Operation) (load.Step, bool) {
+		generators[worker] = func(round *clientload.Round, now time.Duration, previous *history.Operation) (clientload.Step, bool) {
 			step, ok := next(round, now, previous)
 			turns++
 			if turns%sampleEvery != 1 && !s.takesAll.Load() {
@@ -59,7 +59,7 @@ func NewSample(workload string, generators []load.Generator, maxWorkers int64) *
 				key = fmt.Sprintf("s%d.%d", n/3, worker)
 			}
 			round.AfterOperation(func(o *history.Operation) { s.note(key, value, o) })
-			return load.Step{Operation: sampleOperation(workload, key, value), Wait: step.Wait}, ok
+			return clientload.Step{Operation: sampleOperation(workload, key, value), Wait: step.Wait}, ok
 		}
 	}
 	return s

@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // provenFailures is the number of failures of one kind of request for which the faults wait. Fewer may be conflicts.
@@ -75,7 +75,7 @@ func (w *Waiter) Watch(ctx context.Context) {
 	defer w.Load.Calibration.Ease(false)
 	defer w.Nodes.watchReopening(ctx)()
 	timesOut := func(l service.Lapse) bool {
-		return l.Kind == "" && l.State == service.NotServed && l.Last.Reply == serving.TimedOut
+		return l.Kind == "" && l.State == service.NotServed && l.Last.Reply == opclass.TimedOut
 	}
 	for concurrently.Sleep(ctx, pause) {
 		w.Load.Calibration.Ease(bound > 0 && !w.Load.Situation.Faulty() && slices.ContainsFunc(w.Ledger.Lapses(nil, w.lately()), timesOut))

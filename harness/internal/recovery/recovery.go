@@ -15,21 +15,21 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/listening"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
-	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
 // A Waiter follows the recovery of one trial's cluster.
 type Waiter struct {
-	Load    *load.Load
+	Load    *clientload.Load
 	Ledger  *service.Ledger // of the clients, or of the drivers if there are no clients
 	Nodes   *Nodes
 	Limits  limits.Limits
@@ -88,7 +88,7 @@ func (w *Waiter) shortfallOf(lapses []service.Lapse, since time.Duration) (s sho
 		if lapse.Falters > 0 && !w.isStillAsked(lapse) {
 			continue
 		}
-		prompt := lapse.Falters > 0 && lapse.Last.Reply != serving.TimedOut
+		prompt := lapse.Falters > 0 && lapse.Last.Reply != opclass.TimedOut
 		s.waits = true
 		s.wide = s.wide || lapse.Kind == "" && !prompt
 		s.falters = s.falters || prompt

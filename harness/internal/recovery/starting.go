@@ -9,8 +9,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/listening"
-	"github.com/rashomon-io/rashomon/harness/internal/load"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/service"
@@ -25,7 +25,7 @@ var errClosed = errors.New("it accepts no connections")
 // Nodes knows whether the nodes are up. A node with a health check is up when that passes. Any other is up when it
 // listens or, if it never had a port, when it runs.
 type Nodes struct {
-	Load     *load.Load
+	Load     *clientload.Load
 	Topology topology.Topology
 	Ports    []string // the named ones
 	// Health returns the health check of a node, or nil.

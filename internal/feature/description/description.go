@@ -15,12 +15,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/equivalent"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // A System is a list of roles, or of one without a name if all nodes are alike.
@@ -131,7 +131,7 @@ func (s System) Compile(target *harness.Target, obstacle string, worlds ...clust
 	if !slices.ContainsFunc(s, func(r Role) bool { return r.Nodes == 0 }) {
 		target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, xslices.Sum(s, func(r Role) int { return r.Nodes }))
 	}
-	var t choice.Target
+	var t worldrules.Target
 	for _, r := range s {
 		t.Package, t.Main, t.ImageOnly, t.Contain = t.Package || r.Package, t.Main || r.Main, t.ImageOnly || r.Image, t.Contain || r.Service
 	}
@@ -143,7 +143,7 @@ func (s System) Compile(target *harness.Target, obstacle string, worlds ...clust
 	}
 	t.Simulate, t.Obstacle = t.Package || t.Main, cmp.Or(obstacle, s.obstacle())
 	t.Addresses = cmp.Or(xslices.Map(s, func(r Role) string { return r.Addresses })...)
-	name, reason, _ := choice.Host.Choose(t, "") // A default is never an error.
+	name, reason, _ := worldrules.Host.Choose(t, "") // A default is never an error.
 	target.World, target.WorldReason = xslices.Find(worlds, func(w cluster.World) bool { return w != nil && w.Name() == name }), reason
 }
 
@@ -155,7 +155,7 @@ func (s System) obstacle() (reason string) {
 			reason = cmp.Or(reason, gobuild.SimulationObstacle(r.Example))
 		case !r.Dependency:
 			return "the executable of role " + r.Name + " is simulated only on request"
-		case choice.Host != choice.Platform{OS: "linux", Arch: "amd64"}:
+		case worldrules.Host != worldrules.Platform{OS: "linux", Arch: "amd64"}:
 			reason = "only linux/amd64 simulates dependencies that are not Go packages"
 		}
 	}

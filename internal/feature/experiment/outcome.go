@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 )
 
 // An Outcome is what has become of one trial.
@@ -28,7 +28,7 @@ func (o Outcome) Checked() bool { return o.Run != nil && o.Result.Verdict != "" 
 func (o Outcome) violated() bool { return o.Result.AsClaimed == checker.NotAsClaimed }
 
 // OutcomeOf returns the outcome of a worker's run that has been saved in dir.
-func OutcomeOf(run trials.Run, dir string) Outcome {
+func OutcomeOf(run trialloop.Run, dir string) Outcome {
 	outcome := Outcome{Result: run.Result, Err: run.Err}
 	if run.Err != nil && run.Dir != dir { // The worker's directory is temporary.
 		outcome.Err = errors.New(strings.ReplaceAll(run.Err.Error(), run.Dir, dir) + "; the partial run is in " + dir)

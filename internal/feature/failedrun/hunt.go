@@ -11,11 +11,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
-	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
 // FoundByHunt records what all seeds of the hunt that found the run have shared. The check of a fix may then use all the
@@ -68,8 +68,8 @@ func (r *Run) hunter(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) fun
 	}
 	return func(ctx context.Context, seeds int, deadline time.Time, done func(fixcheck.Outcome) bool) error {
 		shared := r.huntedLike(replay)
-		workers := &trials.Workers{Binary: r.options.Worker, Virtual: r.replayers.virtual}
-		var series []*trials.Series
+		workers := &trialloop.Workers{Binary: r.options.Worker, Virtual: r.replayers.virtual}
+		var series []*trialloop.Series
 		for _, trial := range shared {
 			config, err := r.configureHunt(trial)
 			if err != nil {
@@ -77,15 +77,15 @@ func (r *Run) hunter(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) fun
 			}
 			config.Ages, config.Run, config.TriesPOSIX, config.KeepsGoing = nil, workers.Run, false, false
 			choices := mix.New(ctx, config)
-			series = append(series, &trials.Series{Workers: workers, Mix: choices})
+			series = append(series, &trialloop.Series{Workers: workers, Mix: choices})
 			workers.Limit = max(workers.Limit, r.replayLimit()+choices.Longest())
 		}
 		ctx, stop := context.WithCancel(ctx)
 		defer stop()
 		started := 0
-		loop := trials.Loop{
-			Workers: []*trials.Workers{workers}, Deadline: deadline,
-			Next: func() (*trials.Series, uint64) {
+		loop := trialloop.Loop{
+			Workers: []*trialloop.Workers{workers}, Deadline: deadline,
+			Next: func() (*trialloop.Series, uint64) {
 				if started == seeds {
 					return nil, 0
 				}
@@ -93,7 +93,7 @@ func (r *Run) hunter(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) fun
 				started++
 				return series[turn], shared[turn].Seed + uint64(1+turn*seeds+round)
 			},
-			Done: func(run trials.Run) error {
+			Done: func(run trialloop.Run) error {
 				outcome := judge(run.Outcome, r.Similar.Only)
 				events, _ := eventfile.Read(filepath.Join(run.Dir, history.NemesisFile)) // A trial that did not begin has none.
 				outcome.Families = xslices.FilterMap(events, func(e history.Event) (string, bool) { return e.Family, e.Type == history.Inject })

@@ -16,8 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 )
 
 // maxStackCalls is how much of a panic's stack a summary shows.
@@ -109,7 +109,7 @@ func (f Finding) show(s *summary.Summary) {
 		} else {
 			s.Add("shrunk", fmt.Sprintf("from %v to %v; recurred %s", f.shrunk.From, f.shrunk.To, f.shrunk.Recurrence()))
 		}
-	} else if f.Violation.Anomaly == trials.TestFailed {
+	} else if f.Violation.Anomaly == trialloop.TestFailed {
 		s.Sentence = f.Violation.Sentence
 	} else if run, _, _ := readRun(f.Dir); run != nil {
 		s.Show(run, f.Violation)

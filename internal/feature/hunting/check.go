@@ -17,14 +17,14 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/execution/gotest"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/feature/worlds"
-	"github.com/rashomon-io/rashomon/internal/trial/caller"
-	"github.com/rashomon-io/rashomon/internal/trial/gotest"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
@@ -90,7 +90,7 @@ func newCheckCall(t testing.TB, mode Mode, trial harness.Trial, options Options)
 	c.id, c.assigned = caller.Begin(t, true)
 	if trial.World == nil {
 		var err error
-		if c.trial, err = worlds.Choose(t.Context(), trial, worlds.Request{Simulate: true}); err != nil {
+		if c.trial, err = worldsetup.Choose(t.Context(), trial, worldsetup.Request{Simulate: true}); err != nil {
 			t.Fatalf("hunt: set the trial's World: %v", err)
 		}
 	}
@@ -105,7 +105,7 @@ func newCheckCall(t testing.TB, mode Mode, trial harness.Trial, options Options)
 func (c *checkCall) simulated() *checkCall {
 	moved := *c
 	if !worker.IsVirtual(c.trial.World) {
-		moved.trial.World, moved.trial.Target.WorldReason, moved.movedToSimulation = choice.Simulation(c.trial.World, sim.World()), "", true
+		moved.trial.World, moved.trial.Target.WorldReason, moved.movedToSimulation = worldrules.Simulation(c.trial.World, sim.World()), "", true
 		moved.trial.Target.World = c.trial.World // which decides the nodes' addresses
 		moved.progressFile = ""
 	}
@@ -116,9 +116,9 @@ func (c *checkCall) simulated() *checkCall {
 // because a pass in real time would say little about that failure.
 func (c *checkCall) callFor(trial spec.Trial) *checkCall {
 	recorded, _ := trial.WithReplayed() // The replay reports an error.
-	if recorded.World != choice.Sim || worker.IsVirtual(c.trial.World) || !programs.UsesProcesses(c.trial.Target) || programs.UsesPackages(c.trial.Target) {
+	if recorded.World != worldrules.Sim || worker.IsVirtual(c.trial.World) || !programs.UsesProcesses(c.trial.Target) || programs.UsesPackages(c.trial.Target) {
 		return c
-	} else if _, err := worlds.Choose(c.t.Context(), c.trial, worlds.Request{Name: choice.Sim}); err != nil {
+	} else if _, err := worldsetup.Choose(c.t.Context(), c.trial, worldsetup.Request{Name: worldrules.Sim}); err != nil {
 		return c
 	}
 	return c.simulated()
@@ -264,7 +264,7 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	}
 	binary.Env = append(binary.Env, assignment)
 	if c.movedToSimulation && !testFlags.simulate {
-		binary.Arguments = append([]string{"-" + worldFlag + "=" + choice.Sim}, binary.Arguments...)
+		binary.Arguments = append([]string{"-" + worldFlag + "=" + worldrules.Sim}, binary.Arguments...)
 	}
 	s := newSearch(options, binary, mix.NewConfig(c.options.Catalog, fixed, c.trial, binary.Repeats))
 	s.config.KeepTrial, s.workload = true, resolved.Workload.Name()

@@ -15,12 +15,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/execution/gotest"
 	"github.com/rashomon-io/rashomon/internal/feature/experiment"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
-	"github.com/rashomon-io/rashomon/internal/trial/gotest"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
@@ -149,7 +149,7 @@ func (s *side) forExperiment(ctx context.Context, shared spec.Trial, dir string)
 
 // runTrial runs one trial in a worker, and adds it to totals.
 func (s *side) runTrial(ctx context.Context, trial spec.Trial, totals *tally) (outcome experiment.Outcome) {
-	err := s.search.workers.RunOne(ctx, trial, func(run trials.Run) error {
+	err := s.search.workers.RunOne(ctx, trial, func(run trialloop.Run) error {
 		outcome.Err = run.Err
 		if _, err := totals.add(run); err != nil || run.NoManifest != nil {
 			return err

@@ -13,9 +13,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // A Description is a Result in words, which are not escaped. [Description.Brief], [Description.Text] and the hunt's page
@@ -110,7 +110,7 @@ func counted(counts map[string]int, noun string) []string {
 func (r Result) reason() string {
 	count, notRun := plural.Count(r.Trials, "trial"), frequency.Total(r.NotRun)
 	switch {
-	case slices.Equal(r.Unexpected, []string{string(trials.TestFailed)}):
+	case slices.Equal(r.Unexpected, []string{string(trialloop.TestFailed)}):
 		return "the test failed during a trial of " + r.Target
 	case r.Conformance() == checker.NotAsClaimed:
 		var found summary.Unexpected

@@ -7,7 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -35,14 +35,14 @@ func (s *search) runExtras(ctx context.Context, totals *tally, mustSurvive bool)
 
 // runExtra runs a trial that is none of the seeds. It has the hunt's claim and timeouts, but its own load and faults.
 // The plan may be nil. The run's directory lasts until release is called.
-func (s *search) runExtra(ctx context.Context, binary pool.Binary, trial spec.Trial, plan *inspect.Plan) (run trials.Run, release func() error) {
+func (s *search) runExtra(ctx context.Context, binary pool.Binary, trial spec.Trial, plan *inspect.Plan) (run trialloop.Run, release func() error) {
 	const longest = 5 * time.Minute // for a build, or for minutes of virtual time
 	fixed := s.config.Fixed
 	fixed.Replay, fixed.Waits, fixed.Operations, fixed.Rate, fixed.SyncTime, fixed.Age = "", nil, 0, 0, 0, 0
 	trial = trial.Or(fixed).Or(spec.Trial{Workload: s.workload, Seed: s.firstSeed})
 	workers, err := worker.NewPool(ctx, binary, 1, s.workers.Limit+longest)
 	if err != nil {
-		return trials.Run{Outcome: pool.Outcome{Err: err}}, func() error { return nil }
+		return trialloop.Run{Outcome: pool.Outcome{Err: err}}, func() error { return nil }
 	}
-	return trials.NewRun(trial, workers.Inspect(trial, plan)), workers.Close
+	return trialloop.NewRun(trial, workers.Inspect(trial, plan)), workers.Close
 }

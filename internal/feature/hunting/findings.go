@@ -13,10 +13,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/execution/cause"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
-	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 // A group collects the seeds whose foremost violation has the same key.
@@ -28,7 +28,7 @@ type group struct {
 
 // addViolations adds a run to the group of its foremost violation. It replaces the group's saved run
 // if the violation appeared sooner.
-func (t *tally) addViolations(run trials.Run, violations []anomaly.Violation, expected bool) (news string, err error) {
+func (t *tally) addViolations(run trialloop.Run, violations []anomaly.Violation, expected bool) (news string, err error) {
 	foremost, seed := violations[0], run.Trial.Seed
 	if i := slices.IndexFunc(violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.LostCommit }); expected && i >= 0 {
 		foremost = violations[i] // a loss usually begins as a stale read, and matters more
@@ -84,7 +84,7 @@ func keyOf(v anomaly.Violation) string {
 
 // identify sets the finding's ID from what its runs have recorded.
 func (f *Finding) identify() {
-	if f.Expected && !isKnown(f.Violation) || f.Violation.Anomaly == trials.TestFailed {
+	if f.Expected && !isKnown(f.Violation) || f.Violation.Anomaly == trialloop.TestFailed {
 		return
 	}
 	if f.shrunk != nil {
@@ -98,7 +98,7 @@ func (f *Finding) identify() {
 }
 
 // addPOSIX saves a run whose violation needs the POSIX rule for file names.
-func (t *tally) addPOSIX(run trials.Run) error {
+func (t *tally) addPOSIX(run trialloop.Run) error {
 	dir, err := t.copy(run, t.options.Report)
 	t.NeedsPOSIX = &Example{Trial: run.Trial, Dir: dir, Command: run.Manifest.Command, Checked: true}
 	if violations := run.Result.Foremost(run.Manifest.Claim); len(violations) > 0 {

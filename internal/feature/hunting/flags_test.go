@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 func TestWorldFlag(t *testing.T) {
@@ -25,7 +25,7 @@ func TestWorldFlag(t *testing.T) {
 }
 
 func TestSimulatedFailureOfAProgramIsReplayedInTheSimulation(t *testing.T) {
-	if choice.Host != (choice.Platform{OS: "linux", Arch: "amd64"}) {
+	if worldrules.Host != (worldrules.Platform{OS: "linux", Arch: "amd64"}) {
 		t.Skip("only linux/amd64 simulates programs")
 	}
 	for _, test := range []struct {

@@ -11,12 +11,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestCrashesAreGroupedBySignature(t *testing.T) {
-	crashed := func(seed uint64, name anomaly.Name, id string) trials.Run {
+	crashed := func(seed uint64, name anomaly.Name, id string) trialloop.Run {
 		result := violating(2*time.Second, name, anomaly.NoRecovery)
 		result.Violations[0].Identity = id
 		return recorded(t, seed, "kill", result, nil)

@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/trial/findings"
+	"github.com/rashomon-io/rashomon/internal/execution/findings"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 

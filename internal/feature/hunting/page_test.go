@@ -12,11 +12,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 )
 
 // writeTestPage writes the page of the runs, as a hunt with that profileDir does.
-func writeTestPage(t *testing.T, profileDir string, runs ...trials.Run) (Result, string) {
+func writeTestPage(t *testing.T, profileDir string, runs ...trialloop.Run) (Result, string) {
 	t.Helper()
 	s := search{options: Options{Dir: t.TempDir(), Report: func(string) error { return nil }}, profileDir: profileDir}
 	s.config.Trial.World = sim.World()

@@ -6,9 +6,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/execution/promises"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/trial/promises"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // addPromises stores the totals. If no trial has exercised a required promise, the trials that needed it are undecided.

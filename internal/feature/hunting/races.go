@@ -20,7 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/trial/testlog"
+	"github.com/rashomon-io/rashomon/internal/execution/testlog"
 )
 
 // access matches one side of a data race, and captures its kind, and the innermost function and line outside the runtime.

@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
-	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
+	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 )
 
 // A Result is what a hunt found and how much it tested.

@@ -17,12 +17,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // savedDir returns the directory of this call's saved failures.
@@ -36,7 +36,7 @@ var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 func (c *checkCall) saveFindings(findings []Finding) {
 	c.t.Helper()
 	for i := range findings {
-		if finding := &findings[i]; !finding.Expected && finding.Trial.Replay == "" && !c.looksForRaces(finding.Trial) && finding.Violation.Anomaly != trials.TestFailed {
+		if finding := &findings[i]; !finding.Expected && finding.Trial.Replay == "" && !c.looksForRaces(finding.Trial) && finding.Violation.Anomaly != trialloop.TestFailed {
 			var err error
 			if finding.SavedDir, err = c.save(*finding); err != nil {
 				c.t.Errorf("cannot save the failure: %v", err)
@@ -48,7 +48,7 @@ func (c *checkCall) saveFindings(findings []Finding) {
 // save writes a finding to testdata and returns its directory.
 func (c *checkCall) save(finding Finding) (string, error) {
 	if c.movedToSimulation {
-		finding.Trial.World = choice.Sim
+		finding.Trial.World = worldrules.Sim
 	}
 	encoded, err := json.MarshalIndent(finding.Trial, "", "  ")
 	if err != nil {
@@ -108,7 +108,7 @@ func (c *checkCall) replaySaved(ctx context.Context, s *search) (last Result, fa
 func (c *checkCall) replayInItsWorld(ctx context.Context, s *search, saved *failedrun.Run, dir string) (_ Result, failed bool, err error) {
 	c.t.Helper()
 	first, _ := saved.Replays()[0].WithReplayed() // The replay reports an error.
-	if c.movedToSimulation && first.World != choice.Sim {
+	if c.movedToSimulation && first.World != worldrules.Sim {
 		c.t.Logf("the saved failure %s is from real time, so it is replayed only without -%s", relative(dir), worldFlag)
 		return Result{}, false, nil
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 )
 
 const (
@@ -17,10 +17,10 @@ const (
 
 // runScenario runs the same trial for each seed, until one fails or has no verdict. It saves the first run whatever its result.
 func (s *search) runScenario(ctx context.Context) (Result, error) {
-	series := &trials.Series{Workers: s.workers, Trial: spec.Trial{Workload: s.workload}.WithDefaults(s.config.Trial.Target.Defaults)}
+	series := &trialloop.Series{Workers: s.workers, Trial: spec.Trial{Workload: s.workload}.WithDefaults(s.config.Trial.Target.Defaults)}
 	totals := s.newTally(s.firstSeed)
 	totals.savesAll, totals.scripted, s.counts = true, true, true
-	err := s.runSeeds(ctx, series, totals, func(trials.Run) (last bool) {
+	err := s.runSeeds(ctx, series, totals, func(trialloop.Run) (last bool) {
 		totals.savesAll = false
 		return len(totals.NotRun)+len(totals.Undecided) > 0
 	})

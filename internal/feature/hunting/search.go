@@ -14,15 +14,15 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/capability"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/trial/capability"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 // defaultRepeatEvery is the default of Options.RepeatEvery.
@@ -31,7 +31,7 @@ const defaultRepeatEvery = 100
 // A search is one hunt, with everything resolved.
 type search struct {
 	options    Options
-	workers    *trials.Workers
+	workers    *trialloop.Workers
 	config     mix.Config
 	firstSeed  uint64
 	workload   string // the first one that the target supports
@@ -48,7 +48,7 @@ type search struct {
 }
 
 func newSearch(options Options, binary pool.Binary, config mix.Config) *search {
-	workers := &trials.Workers{Binary: binary, Virtual: worker.IsVirtual(config.Trial.World), Limit: worker.Limit(config.Trial)}
+	workers := &trialloop.Workers{Binary: binary, Virtual: worker.IsVirtual(config.Trial.World), Limit: worker.Limit(config.Trial)}
 	return &search{options: options, workers: workers, config: config, firstSeed: cmp.Or(config.Fixed.Seed, spec.RandomSeed()), urgent: options.Progress}
 }
 
@@ -71,11 +71,11 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	}
 	engine := cmp.Or(s.config.Fixed.Engine, s.config.Trial.Options.Engine)
 	s.config.Workloads = xslices.Filter(s.config.Workloads, func(w harness.Workload) bool { return capability.CheckEngine(ctx, w, engine) == nil })
-	series := &trials.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
+	series := &trialloop.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
 	s.workers.Limit += series.Mix.Longest()
 	totals := s.newTally(s.firstSeed)
 	unused := series.Mix.Workloads()
-	err := s.runSeeds(ctx, series, totals, func(run trials.Run) (last bool) {
+	err := s.runSeeds(ctx, series, totals, func(run trialloop.Run) (last bool) {
 		unused = slices.DeleteFunc(unused, func(name string) bool { return name == run.Trial.Workload })
 		return totals.Trials == 0
 	})
@@ -103,23 +103,23 @@ func (s *search) run(ctx context.Context) (Result, error) {
 
 // runSeeds adds the trials of the series to totals, until one fails or the options' limits are reached. It passes each to
 // added, which may also end them.
-func (s *search) runSeeds(ctx context.Context, series *trials.Series, totals *tally, added func(trials.Run) (last bool)) error {
+func (s *search) runSeeds(ctx context.Context, series *trialloop.Series, totals *tally, added func(trialloop.Run) (last bool)) error {
 	if s.options.KeepGoing {
 		totals.announce = s.announce
 	}
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	started := 0
-	loop := trials.Loop{
-		Workers: []*trials.Workers{s.workers}, Parallel: s.options.Parallel, RepeatEvery: cmp.Or(s.options.RepeatEvery, defaultRepeatEvery),
-		Next: func() (*trials.Series, uint64) {
+	loop := trialloop.Loop{
+		Workers: []*trialloop.Workers{s.workers}, Parallel: s.options.Parallel, RepeatEvery: cmp.Or(s.options.RepeatEvery, defaultRepeatEvery),
+		Next: func() (*trialloop.Series, uint64) {
 			started++
 			if started > s.options.Seeds {
 				return nil, 0
 			}
 			return series, s.firstSeed + uint64(started-1)
 		},
-		Done: func(run trials.Run) error {
+		Done: func(run trialloop.Run) error {
 			if stoppedByHunt := running.Err() != nil && ctx.Err() == nil; stoppedByHunt && errors.Is(run.Err, context.Canceled) {
 				return nil // Its violation would make the result depend on how far the trial had come.
 			}
@@ -153,17 +153,17 @@ func (s *search) runEach(ctx context.Context, each []spec.Trial) (Result, error)
 
 // runInTurn is like runEach, but adds the trials to totals.
 func (s *search) runInTurn(ctx context.Context, totals *tally, each ...spec.Trial) error {
-	loop := trials.Loop{
-		Workers: []*trials.Workers{s.workers}, Parallel: 1,
-		Next: func() (*trials.Series, uint64) {
+	loop := trialloop.Loop{
+		Workers: []*trialloop.Workers{s.workers}, Parallel: 1,
+		Next: func() (*trialloop.Series, uint64) {
 			if len(each) == 0 || totals.violated() || len(totals.NotRun) > 0 {
 				return nil, 0
 			}
 			trial := each[0]
 			each = each[1:]
-			return &trials.Series{Workers: s.workers, Trial: trial}, trial.Seed
+			return &trialloop.Series{Workers: s.workers, Trial: trial}, trial.Seed
 		},
-		Done: func(run trials.Run) error {
+		Done: func(run trialloop.Run) error {
 			_, err := totals.add(run)
 			return err
 		},

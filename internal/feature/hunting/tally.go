@@ -21,15 +21,15 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/findings"
+	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
+	"github.com/rashomon-io/rashomon/internal/execution/promises"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/execution/testlog"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
-	"github.com/rashomon-io/rashomon/internal/trial/findings"
-	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
-	"github.com/rashomon-io/rashomon/internal/trial/promises"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
-	"github.com/rashomon-io/rashomon/internal/trial/testlog"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 )
@@ -70,7 +70,7 @@ var errSkipped = errors.New("the test was skipped")
 
 // add counts a run, and saves it if it is needed. News is a line to
 // print if the run is the first to show its anomaly.
-func (t *tally) add(run trials.Run) (news string, err error) {
+func (t *tally) add(run trialloop.Run) (news string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.relay.add(run.Test)
@@ -154,7 +154,7 @@ func (t *tally) add(run trials.Run) (news string, err error) {
 }
 
 // addNoFailover keeps the first trial in which no node took over.
-func (t *tally) addNoFailover(run trials.Run) {
+func (t *tally) addNoFailover(run trialloop.Run) {
 	if t.noFailover.What == "" && run.Result.NoFailover.What != "" {
 		t.noFailover = run.Result.NoFailover
 		t.noFailoverAdvice = fmt.Sprintf("With seed %d, no node took over. %s", run.Trial.Seed, policy.FailoverAdvice(run.Manifest))
@@ -194,7 +194,7 @@ func outcomeOf(result checker.Result, violations []anomaly.Violation, violated b
 }
 
 // addFailure counts a seed that could not be run, and saves the first one that had started.
-func (t *tally) addFailure(run trials.Run, seed *findings.Seed) (err error) {
+func (t *tally) addFailure(run trialloop.Run, seed *findings.Seed) (err error) {
 	reason, started := oneline.Error(run.Err), run.NoManifest == nil
 	if started { // the directory is temporary, and differs from seed to seed
 		if t.NotRunDir == "" {
@@ -219,14 +219,14 @@ func countReason(reasons map[string]int, reason string) {
 }
 
 // save returns the directory of a lasting copy of the run that is being added. Report may be nil.
-func (t *tally) save(run trials.Run, report func(dir string) error) (string, error) {
+func (t *tally) save(run trialloop.Run, report func(dir string) error) (string, error) {
 	if t.savesAll {
 		return t.saved[len(t.saved)-1], nil
 	}
 	return t.copy(run, report)
 }
 
-func (t *tally) copy(run trials.Run, report func(dir string) error) (string, error) {
+func (t *tally) copy(run trialloop.Run, report func(dir string) error) (string, error) {
 	dir, err := history.CreateRunDir(t.options.Dir, run.Manifest.System()+"-"+run.Manifest.Workload, time.Now())
 	if err != nil {
 		return "", err
@@ -246,7 +246,7 @@ func (t *tally) addAllowed(result checker.Result, unexpected []string) {
 }
 
 // addElections counts the elections in a seed's logs, except for the first of each shard.
-func (t *tally) addElections(run trials.Run) {
+func (t *tally) addElections(run trialloop.Run) {
 	elected, err := regexp.Compile(run.Manifest.Elected)
 	if err != nil || run.Manifest.Elected == "" {
 		return
@@ -299,7 +299,7 @@ func isUndecided(result checker.Result) bool {
 }
 
 // difference describes how the two runs of a seed differ. It is empty if they do not.
-func difference(run trials.Run) string {
+func difference(run trialloop.Run) string {
 	seed := run.Trial.Seed
 	if run.Second.Err != nil {
 		return fmt.Sprintf("the second run of seed %d failed: %s", seed, oneline.Error(run.Second.Err))

@@ -17,13 +17,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/feature/trials"
+	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 )
 
 var pass = checker.Result{Verdict: checker.Valid, AsClaimed: checker.AsClaimed}
 
 // recorded returns a simulated seed with the result and one fault, at 1 s.
-func recorded(t *testing.T, seed uint64, fault string, result checker.Result, err error) trials.Run {
+func recorded(t *testing.T, seed uint64, fault string, result checker.Result, err error) trialloop.Run {
 	t.Helper()
 	run := &history.Run{
 		Manifest: history.Manifest{Version: history.Version, Target: "store", Virtual: true},
@@ -33,7 +33,7 @@ func recorded(t *testing.T, seed uint64, fault string, result checker.Result, er
 	if err := history.WriteRun(dir, run); err != nil {
 		t.Fatal(err)
 	}
-	return trials.NewRun(spec.Trial{Seed: seed}, pool.Outcome{Dir: dir, Result: result, Err: err})
+	return trialloop.NewRun(spec.Trial{Seed: seed}, pool.Outcome{Dir: dir, Result: result, Err: err})
 }
 
 func violating(at time.Duration, names ...anomaly.Name) checker.Result {
@@ -44,7 +44,7 @@ func violating(at time.Duration, names ...anomaly.Name) checker.Result {
 	return result
 }
 
-func resultOf(t *testing.T, runs ...trials.Run) Result {
+func resultOf(t *testing.T, runs ...trialloop.Run) Result {
 	t.Helper()
 	totals := newTally("store", 1, Options{Dir: t.TempDir()})
 	for _, run := range runs {
@@ -96,20 +96,20 @@ func TestConformance(t *testing.T) {
 	vacuous := checker.Result{Verdict: checker.Valid, AsClaimed: checker.Undecided, Vacuous: "No read succeeded."}
 	unknown := checker.Result{Verdict: checker.Unknown, AsClaimed: checker.Undecided}
 	cleanup := errors.New("a node's Run has not returned")
-	seed := func(result checker.Result, err error) trials.Run { return recorded(t, 1, "kill", result, err) }
+	seed := func(result checker.Result, err error) trialloop.Run { return recorded(t, 1, "kill", result, err) }
 	for name, test := range map[string]struct {
-		runs []trials.Run
+		runs []trialloop.Run
 		want checker.Conformance
 	}{
 		"no trial":                    {nil, checker.Undecided},
-		"only vacuous":                {[]trials.Run{seed(vacuous, nil)}, checker.Undecided},
-		"vacuous and passed":          {[]trials.Run{seed(vacuous, nil), seed(pass, nil)}, checker.AsClaimed},
-		"unknown and passed":          {[]trials.Run{seed(unknown, nil), seed(pass, nil)}, checker.Undecided},
-		"no result":                   {[]trials.Run{seed(checker.Result{}, nil)}, checker.Undecided},
-		"passed, but cleanup failed":  {[]trials.Run{seed(pass, nil), seed(pass, cleanup)}, checker.Undecided},
-		"violated and cleanup failed": {[]trials.Run{seed(violating(1, anomaly.StaleRead), cleanup)}, checker.NotAsClaimed},
-		"a node panicked":             {[]trials.Run{seed(checker.Result{}, &pool.Death{OfNode: true})}, checker.NotAsClaimed},
-		"the harness panicked":        {[]trials.Run{seed(checker.Result{}, &pool.Death{})}, checker.Undecided},
+		"only vacuous":                {[]trialloop.Run{seed(vacuous, nil)}, checker.Undecided},
+		"vacuous and passed":          {[]trialloop.Run{seed(vacuous, nil), seed(pass, nil)}, checker.AsClaimed},
+		"unknown and passed":          {[]trialloop.Run{seed(unknown, nil), seed(pass, nil)}, checker.Undecided},
+		"no result":                   {[]trialloop.Run{seed(checker.Result{}, nil)}, checker.Undecided},
+		"passed, but cleanup failed":  {[]trialloop.Run{seed(pass, nil), seed(pass, cleanup)}, checker.Undecided},
+		"violated and cleanup failed": {[]trialloop.Run{seed(violating(1, anomaly.StaleRead), cleanup)}, checker.NotAsClaimed},
+		"a node panicked":             {[]trialloop.Run{seed(checker.Result{}, &pool.Death{OfNode: true})}, checker.NotAsClaimed},
+		"the harness panicked":        {[]trialloop.Run{seed(checker.Result{}, &pool.Death{})}, checker.Undecided},
 	} {
 		if got := resultOf(t, test.runs...).Conformance(); got != test.want {
 			t.Errorf("%s: got %s, want %s", name, got, test.want)

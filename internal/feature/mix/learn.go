@@ -8,8 +8,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/internal/execution/triggers"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
-	"github.com/rashomon-io/rashomon/internal/trial/triggers"
 )
 
 // A hunt learns from at least and at most this many of its first trials. Fewer are not worth waiting for.

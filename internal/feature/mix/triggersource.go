@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"regexp"
 
-	"github.com/rashomon-io/rashomon/internal/trial/triggers"
+	"github.com/rashomon-io/rashomon/internal/execution/triggers"
 )
 
 // A triggerSource has the log patterns that faults can wait for.

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // Package checker passes a checker.Call to the model. Here its Input is a list of indices, in this order. Pieces that
@@ -50,7 +50,7 @@ func partOf(call any) int { return int(call.(checker.Call).Input.At(partIndex)) 
 
 func isUnknown(answer any) bool { return answer.(checker.Answer).Outcome == history.Info }
 
-func isRead(call any) bool { return call.(checker.Call).Kind == serving.ModelRead }
+func isRead(call any) bool { return call.(checker.Call).Kind == opclass.ModelRead }
 
 // intern returns the index of a value in r.values.
 func (r *recorded) intern(own any) int64 {
@@ -180,7 +180,7 @@ func (r *recorded) pieceOperation(p piece, given []porcupine.Operation) porcupin
 			input = p.Input
 		}
 		if r.declaredRead(input) {
-			callKind = serving.ModelRead
+			callKind = opclass.ModelRead
 		}
 	} else if p.Return == math.MaxInt64 {
 		origin.Outcome, origin.Complete = history.Info, origin.Invoke

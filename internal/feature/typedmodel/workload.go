@@ -12,7 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // Name is the name of every such workload.
@@ -92,7 +92,7 @@ func (w *Workload) generator(worker harness.Worker) harness.Generator {
 	}
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		if previous := turn.Previous; previous != nil && previous.Outcome == history.Info {
-			if previous.Kind != serving.ModelRead {
+			if previous.Kind != opclass.ModelRead {
 				w.keys.countUnknown(key)
 			}
 			backoff = min(max(2*backoff, minBackoff), maxBackoff)
@@ -153,7 +153,7 @@ func (w *Workload) operationOn(key string, input any, from *draw) history.Operat
 		o.Key = key
 	}
 	if w.declaredRead(input) {
-		o.Kind = serving.ModelRead
+		o.Kind = opclass.ModelRead
 	}
 	return o
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
+	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
-	"github.com/rashomon-io/rashomon/internal/feature/worlds"
-	"github.com/rashomon-io/rashomon/internal/trial/settings"
+	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -25,11 +25,11 @@ const examinationFile = "examination.json"
 
 // TrialToExamine returns a trial of the target with the described world and settings, but no workload or faults.
 func TrialToExamine(ctx context.Context, c spec.Catalog, described spec.Trial, target harness.Target) (harness.Trial, error) {
-	request := worlds.Request{Name: described.World}
+	request := worldsetup.Request{Name: described.World}
 	if c.World != nil {
 		request.Lookup = func(name string) (cluster.World, error) { return c.World(spec.Trial{World: name}, target) }
 	}
-	trial, err := worlds.Choose(ctx, harness.Trial{Target: target}, request)
+	trial, err := worldsetup.Choose(ctx, harness.Trial{Target: target}, request)
 	settings.Override(&trial, described)
 	return trial, err
 }

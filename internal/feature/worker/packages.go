@@ -7,10 +7,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // BuildPackages builds the Go packages that the trial's nodes and clients need in its world. Workers
@@ -19,7 +19,7 @@ func BuildPackages(ctx context.Context, trial harness.Trial, progress io.Writer)
 	target := trial.Target
 	report := func(step string) { oneline.Fprintf(progress, "%s: %s\n", target, step) }
 	switch _, attached := trial.World.(cluster.Standing); {
-	case trial.World.Name() == choice.Docker: // The first worker builds the packages and probes the engine for all.
+	case trial.World.Name() == worldrules.Docker: // The first worker builds the packages and probes the engine for all.
 		_ = gobuild.Share() // A worker that needs the cache reports why it cannot be opened.
 	case !attached:
 		if err := gobuild.All(ctx, programs.Packages(trial, trial.World.Name()), IsVirtual(trial.World), report); err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // DefaultTimeout is the default limit of a wait for a failover.
@@ -110,8 +110,8 @@ func Unobserved(run *history.Run) (incident.Incident, bool) {
 			continue
 		}
 		record, late := service.Of(run), secondHalf(inForce(run, fault))
-		asked := record.Requests(serving.Updates, record.Nodes(), late).Count()
-		if asked > 0 && asked == record.Requests(serving.Updates, fault.Nodes, late).Count() {
+		asked := record.Requests(opclass.Updates, record.Nodes(), late).Count()
+		if asked > 0 && asked == record.Requests(opclass.Updates, fault.Nodes, late).Count() {
 			return fault, true
 		}
 	}
@@ -156,13 +156,13 @@ func secondHalf(s service.Span) service.Span {
 // for most of that time, and that is most of the fault.
 func (s *Standstill) narrow(record *service.Record) bool {
 	others := xslices.Filter(record.Nodes(), func(node string) bool { return !slices.Contains(s.Fault.Nodes, node) })
-	if !record.Requests(serving.Updates, record.Nodes(), service.Span{To: s.From}).Served() {
+	if !record.Requests(opclass.Updates, record.Nodes(), service.Span{To: s.From}).Served() {
 		return false
 	}
 	fault := s.Span
-	s.From = max(s.From, record.LastAnswer(serving.Updates, others, s.To))
-	s.ServedReads = record.LastAnswer(serving.Reads, others, s.To) > secondHalf(s.Span).From
-	failures := record.Requests(serving.Updates, others, s.Span).Count()
-	down := record.Timeline(serving.Updates, others, s.Span).Down()
+	s.From = max(s.From, record.LastAnswer(opclass.Updates, others, s.To))
+	s.ServedReads = record.LastAnswer(opclass.Reads, others, s.To) > secondHalf(s.Span).From
+	failures := record.Requests(opclass.Updates, others, s.Span).Count()
+	down := record.Timeline(opclass.Updates, others, s.Span).Down()
 	return failures >= minFailures && down >= s.Length()/2 && s.Length() >= min(fault.Length()/2, DefaultTimeout)
 }

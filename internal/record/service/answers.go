@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // Answers says when each node answered in any way, from the beginning of a run to its last read. That shows that the node
@@ -20,7 +20,7 @@ type Answers struct {
 func AnswersOf(run *history.Run) Answers {
 	a := Answers{map[string][]request{}}
 	for o := range run.History.Each() {
-		q, sent := serving.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
+		q, sent := opclass.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
 		if sent && o.Kind != history.DriverRun {
 			a.byNode[q.Node] = append(a.byNode[q.Node], request{Span: Span{o.Invoke, o.Complete}, reply: q.Reply})
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // An entry describes the requests of one scope. Its times are those of invocations, and zero means never.
@@ -28,7 +28,7 @@ type entry struct {
 var noRequests entry
 
 // note adds a request that was served or has failed.
-func (e *entry) note(o *history.Operation, reply serving.Reply, served bool, around *entry) {
+func (e *entry) note(o *history.Operation, reply opclass.Reply, served bool, around *entry) {
 	at, _ := slices.BinarySearch(e.failures, o.Invoke+1)
 	if served {
 		e.answers++
@@ -39,7 +39,7 @@ func (e *entry) note(o *history.Operation, reply serving.Reply, served bool, aro
 		return
 	}
 	failure := Failure{Span{o.Invoke, o.Complete}, reply, cmp.Or(o.Error, e.last.Error)}
-	if reply == serving.Refused {
+	if reply == opclass.Refused {
 		e.refusals++
 		e.refusal = failure
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // A node falters if it fails most of its reads, or of its updates, and serves a few. One answer must not count as its
@@ -42,9 +42,9 @@ type steadiness struct {
 	answers, failures int // from the first answer on
 }
 
-func (s *steadiness) note(at time.Duration, request serving.Request) {
+func (s *steadiness) note(at time.Duration, request opclass.Request) {
 	switch {
-	case request.Outcome == serving.NotServed:
+	case request.Outcome == opclass.NotServed:
 		s.fail(at)
 	case showsOnlyPresence(request):
 		s.streak++
@@ -58,19 +58,19 @@ func (s *steadiness) note(at time.Duration, request serving.Request) {
 
 // showsSteadiness reports whether a request counts for or against its node. Some fail by design: a system may lack
 // compare-and-set, a request may wait for a lock until it times out, and a shop may have sold out.
-func showsSteadiness(o *history.Operation, request serving.Request) bool {
+func showsSteadiness(o *history.Operation, request opclass.Request) bool {
 	switch request.Reply {
-	case serving.Refused:
-		return !request.Conditional && (request.Class == serving.Reads || !serving.MayRefuse(o.Kind))
-	case serving.TimedOut:
+	case opclass.Refused:
+		return !request.Conditional && (request.Class == opclass.Reads || !opclass.MayRefuse(o.Kind))
+	case opclass.TimedOut:
 		return o.Kind != history.Acquire
 	}
 	return true
 }
 
 // showsOnlyPresence reports whether a request got an answer that a replica which cannot write may give too.
-func showsOnlyPresence(request serving.Request) bool {
-	return request.Outcome == serving.Idle || request.Outcome == serving.Declined && request.Conditional
+func showsOnlyPresence(request opclass.Request) bool {
+	return request.Outcome == opclass.Idle || request.Outcome == opclass.Declined && request.Conditional
 }
 
 func (s *steadiness) answer(at time.Duration) {

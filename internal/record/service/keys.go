@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // minFailures is the number of requests that show that a key is not served. Fewer may fail on old connections.
@@ -20,7 +20,7 @@ const minFailures = 3
 type KeyOutage struct {
 	Span
 	Key      string
-	Class    serving.Class
+	Class    opclass.Class
 	Failures int
 	// Ended reports whether the key was served again.
 	Ended bool
@@ -35,13 +35,13 @@ func (k KeyOutage) compare(other KeyOutage) int {
 
 // An answerLog says when each node last served a class before some time.
 type answerLog interface {
-	lastAnswers(class serving.Class, until time.Duration) iter.Seq2[string, time.Duration]
+	lastAnswers(class opclass.Class, until time.Duration) iter.Seq2[string, time.Duration]
 }
 
 // latestAnswers is the answerLog of a running trial, which is asked only about the present.
-type latestAnswers [len(serving.Classes)]map[string]time.Duration
+type latestAnswers [len(opclass.Classes)]map[string]time.Duration
 
-func (l *latestAnswers) lastAnswers(class serving.Class, _ time.Duration) iter.Seq2[string, time.Duration] {
+func (l *latestAnswers) lastAnswers(class opclass.Class, _ time.Duration) iter.Seq2[string, time.Duration] {
 	return maps.All(l[class])
 }
 
@@ -51,7 +51,7 @@ type Keys struct {
 	byKind  bool // whether it follows the kinds of operations instead
 	log     answerLog
 	latest  latestAnswers
-	failing [len(serving.Classes)]map[string]*failingKey
+	failing [len(opclass.Classes)]map[string]*failingKey
 }
 
 type failingKey struct {
@@ -68,28 +68,28 @@ func NewKeys() *Keys {
 
 func newKeys(log answerLog) *Keys {
 	k := &Keys{log: log}
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		k.latest[class], k.failing[class] = map[string]time.Duration{}, map[string]*failingKey{}
 	}
 	return k
 }
 
 // Observe adds a completed operation, which is the given request.
-func (k *Keys) Observe(o *history.Operation, q serving.Request, interval time.Duration) {
+func (k *Keys) Observe(o *history.Operation, q opclass.Request, interval time.Duration) {
 	class, measured := q.Measured()
 	if !measured {
 		return
 	}
-	if q.Outcome == serving.Served {
+	if q.Outcome == opclass.Served {
 		k.latest[class][q.Node] = max(k.latest[class][q.Node], o.Complete)
 	}
 	k.observe(o, q, interval)
 }
 
 // observe returns the outage that the operation has ended, if any.
-func (k *Keys) observe(o *history.Operation, q serving.Request, interval time.Duration) (ended KeyOutage, ok bool) {
+func (k *Keys) observe(o *history.Operation, q opclass.Request, interval time.Duration) (ended KeyOutage, ok bool) {
 	class, _ := q.Measured()
-	answered := q.Outcome == serving.Served
+	answered := q.Outcome == opclass.Served
 	if answered && len(k.failing[class]) == 0 {
 		return ended, false
 	}
@@ -97,7 +97,7 @@ func (k *Keys) observe(o *history.Operation, q serving.Request, interval time.Du
 	mayFailByDesign := o.Kind == history.Acquire || q.Conditional
 	if k.byKind {
 		key = string(o.Kind)
-		mayFailByDesign = serving.MayRefuse(o.Kind) || mayFailByDesign && serving.IsRefused(o)
+		mayFailByDesign = opclass.MayRefuse(o.Kind) || mayFailByDesign && opclass.IsRefused(o)
 	}
 	if key == "" || o.Kind == history.DriverRun {
 		return ended, false
@@ -140,7 +140,7 @@ func (k *Keys) observe(o *history.Operation, q serving.Request, interval time.Du
 
 // failedAlone reports whether the node of a failed operation served others within the given time before and after it.
 // A running trial knows only those before.
-func (k *Keys) failedAlone(o *history.Operation, class serving.Class, within time.Duration) bool {
+func (k *Keys) failedAlone(o *history.Operation, class opclass.Class, within time.Duration) bool {
 	_, running := k.log.(*latestAnswers)
 	return k.serves(o.Node, class, o.Invoke, within) && (running || k.serves(o.Node, class, o.Invoke+within, within))
 }
@@ -165,7 +165,7 @@ func (f *failingKey) forgotten(now, interval time.Duration) bool {
 }
 
 // serves reports whether the node has served some request of the class within the given time before now.
-func (k *Keys) serves(node string, class serving.Class, now, within time.Duration) bool {
+func (k *Keys) serves(node string, class opclass.Class, now, within time.Duration) bool {
 	for other, last := range k.log.lastAnswers(class, now) {
 		if other == node {
 			return now-last <= within
@@ -188,7 +188,7 @@ func (k *Keys) failsEverywhere(f *failingKey, interval time.Duration) bool {
 }
 
 // sorted returns the failing keys of a class, the one that began first at the front.
-func (k *Keys) sorted(class serving.Class) (all []*failingKey) {
+func (k *Keys) sorted(class opclass.Class) (all []*failingKey) {
 	all = slices.Collect(maps.Values(k.failing[class]))
 	slices.SortFunc(all, func(a, b *failingKey) int { return a.compare(b.KeyOutage) })
 	return all
@@ -196,7 +196,7 @@ func (k *Keys) sorted(class serving.Class) (all []*failingKey) {
 
 // unfinished returns the outages that no answer has ended.
 func (k *Keys) unfinished(interval time.Duration) (outages []KeyOutage) {
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		for _, f := range k.sorted(class) {
 			if k.failsEverywhere(f, interval) {
 				outages = append(outages, f.KeyOutage)
@@ -208,7 +208,7 @@ func (k *Keys) unfinished(interval time.Duration) (outages []KeyOutage) {
 
 // forget drops the keys that are no longer tried.
 func (k *Keys) forget(now, interval time.Duration) {
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		for key, f := range k.failing[class] {
 			if f.forgotten(now, interval) {
 				delete(k.failing[class], key)
@@ -227,7 +227,7 @@ func (k *Keys) Failing(now, interval time.Duration) bool {
 // served nor given up. Too few requests may have gone to it yet to show that it fails everywhere.
 func (k *Keys) InDoubt(healed, before, now, interval time.Duration) bool {
 	k.forget(now, interval)
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		for _, f := range k.failing[class] {
 			if f.From < before && f.lastFailure > healed {
 				return true
@@ -239,7 +239,7 @@ func (k *Keys) InDoubt(healed, before, now, interval time.Duration) bool {
 
 // Due returns the key that has been failing for longest, among those that may be used, if the node should try it again now.
 // That is each node that failsEverywhere counts, even one whose own heartbeat is in the failing shard.
-func (k *Keys) Due(node string, class serving.Class, now, interval time.Duration, usable func(key string) bool) (key string, ok bool) {
+func (k *Keys) Due(node string, class opclass.Class, now, interval time.Duration, usable func(key string) bool) (key string, ok bool) {
 	if len(k.failing[class]) == 0 {
 		return "", false
 	}

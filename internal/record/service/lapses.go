@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // expectedRequests is how many requests of a kind may be due without a failure before it no longer counts as failing.
@@ -107,7 +107,7 @@ func (l *Ledger) groupLapse(node string, since time.Duration) (Lapse, bool) {
 			continue
 		}
 		asked, reply := lapse.State == NotServed, lapse.Last.Reply
-		if !lapse.ServedBefore && (!asked || reply != serving.TimedOut) {
+		if !lapse.ServedBefore && (!asked || reply != opclass.TimedOut) {
 			continue
 		}
 		// A request that failed while the node was still starting says nothing about its role.
@@ -166,7 +166,7 @@ func (l *Ledger) NodeFails(node string, lastServed Span) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	e := l.find(Scope{node, Any, ""})
-	fails := len(e.failures) >= minFailures && e.last.Reply != serving.Refused
+	fails := len(e.failures) >= minFailures && e.last.Reply != opclass.Refused
 	return fails && l.roles.peers[node] && lastServed.Contains(e.served)
 }
 

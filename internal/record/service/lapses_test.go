@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // A rule gives the requests of a node and a kind another outcome. Empty fields match all.
@@ -57,7 +57,7 @@ func TestLapses(t *testing.T) {
 		"sold out":                    {nil, []rule{{"", "reserve", fail, "sold out"}}, nil},
 		"a custom kind fails":         {nil, []rule{{"", "reserve", info, "500"}}, []Scope{{"", Updates, "reserve"}}},
 		"a peer refuses updates":      {nil, replica, []Scope{{"n2", Updates, ""}}},
-		"a demoted primary conflicts": {replica, onlyReads("n1", info, serving.Conflict+"409"), nil},
+		"a demoted primary conflicts": {replica, onlyReads("n1", info, opclass.Conflict+"409"), nil},
 		"a demoted primary fails":     {replica, onlyReads("n1", info, "500"), []Scope{{"n1", Updates, ""}}},
 	} {
 		l := NewLedger(false)

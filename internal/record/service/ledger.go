@@ -8,7 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // A Group is a set of requests that a node may serve without the others. Its value is a noun.
@@ -62,7 +62,7 @@ type Status struct {
 // A Failure is a request that was not served.
 type Failure struct {
 	Span
-	Reply serving.Reply
+	Reply opclass.Reply
 	Error string
 }
 
@@ -103,7 +103,7 @@ func LedgerOf(run *history.Run, until time.Duration) *Ledger {
 
 // Observe adds a completed operation of a client that had the given timeout, or a run of a driver.
 func (l *Ledger) Observe(o *history.Operation, kinds history.Kinds, timeout time.Duration) {
-	request, sent := serving.RequestOf(o, kinds, timeout)
+	request, sent := opclass.RequestOf(o, kinds, timeout)
 	if !sent {
 		return
 	}
@@ -115,43 +115,43 @@ func (l *Ledger) Observe(o *history.Operation, kinds history.Kinds, timeout time
 	}
 	group := groupOf(request.Class)
 	for _, node := range slices.Compact([]string{"", request.Node}) {
-		l.add(Scope{node, Any, ""}).note(o, request.Reply, request.Reply == serving.Answered, &noRequests)
+		l.add(Scope{node, Any, ""}).note(o, request.Reply, request.Reply == opclass.Answered, &noRequests)
 		l.observeKind(Scope{node, group, o.Kind}, o, request)
 		l.observeGroup(Scope{node, group, ""}, o, request)
 	}
 }
 
-func (l *Ledger) observeKind(s Scope, o *history.Operation, request serving.Request) {
+func (l *Ledger) observeKind(s Scope, o *history.Operation, request opclass.Request) {
 	kind, around := l.add(s), l.around(s)
 	kind.aroundAsked = around.answers
-	refusedByDesign := request.Reply == serving.Refused && serving.MayRefuse(s.Kind)
+	refusedByDesign := request.Reply == opclass.Refused && opclass.MayRefuse(s.Kind)
 	notGranted := s.Kind == history.Acquire && !request.Acknowledged() // A request may wait for the lock until it times out.
-	if request.Outcome == serving.Declined || refusedByDesign || notGranted {
+	if request.Outcome == opclass.Declined || refusedByDesign || notGranted {
 		kind.declined = max(kind.declined, o.Invoke)
 		return
 	}
 	kind.note(o, request.Reply, request.Acknowledged(), around)
 }
 
-func (l *Ledger) observeGroup(s Scope, o *history.Operation, request serving.Request) {
+func (l *Ledger) observeGroup(s Scope, o *history.Operation, request opclass.Request) {
 	group, around := l.add(s), l.around(s)
 	if showsSteadiness(o, request) {
 		group.steadiness.note(o.Invoke, request)
 	}
 	switch request.Outcome {
-	case serving.Idle:
+	case opclass.Idle:
 		group.idle = max(group.idle, o.Invoke)
-	case serving.Declined:
+	case opclass.Declined:
 		if !request.Conditional { // A replica that cannot write may still find that a comparison fails.
 			group.decline(o)
 		}
-	case serving.Blocked: // The harness waits for a grant, but its absence proves nothing.
+	case opclass.Blocked: // The harness waits for a grant, but its absence proves nothing.
 		group.decline(o)
 		group.note(o, request.Reply, false, around)
 	default:
-		mayLackKind := s.Node != "" && request.Conditional && serving.IsRefused(o)
+		mayLackKind := s.Node != "" && request.Conditional && opclass.IsRefused(o)
 		if !mayLackKind {
-			group.note(o, request.Reply, request.Outcome == serving.Served, around)
+			group.note(o, request.Reply, request.Outcome == opclass.Served, around)
 		}
 	}
 }
@@ -163,7 +163,7 @@ func (l *Ledger) observeRun(run driverrun.Run) {
 		return
 	}
 	for _, node := range slices.Compact([]string{"", run.Server()}) {
-		l.add(Scope{node, Any, ""}).note(&run.Operation, serving.Failed, run.Succeeded(), &noRequests)
+		l.add(Scope{node, Any, ""}).note(&run.Operation, opclass.Failed, run.Succeeded(), &noRequests)
 		if node != "" && !run.Everywhere {
 			continue
 		}
@@ -182,23 +182,23 @@ func (l *Ledger) observeRun(run driverrun.Run) {
 			e.steadiness.note(run.Invoke, requestOfRun(run))
 		}
 		run.Error = run.Problem()
-		e.note(&run.Operation, serving.Failed, run.Succeeded(), &noRequests)
+		e.note(&run.Operation, opclass.Failed, run.Succeeded(), &noRequests)
 	}
 }
 
 // requestOfRun classifies a run, which fails as a whole and in one way.
-func requestOfRun(run driverrun.Run) serving.Request {
+func requestOfRun(run driverrun.Run) opclass.Request {
 	if run.Succeeded() {
-		return serving.Request{Node: run.Server(), Class: serving.Updates, Outcome: serving.Served}
+		return opclass.Request{Node: run.Server(), Class: opclass.Updates, Outcome: opclass.Served}
 	}
-	return serving.Request{Node: run.Server(), Class: serving.Updates, Reply: serving.Failed}
+	return opclass.Request{Node: run.Server(), Class: opclass.Updates, Reply: opclass.Failed}
 }
 
-func groupOf(class serving.Class) Group {
+func groupOf(class opclass.Class) Group {
 	switch class {
-	case serving.Reads:
+	case opclass.Reads:
 		return Reads
-	case serving.Updates:
+	case opclass.Updates:
 		return Updates
 	}
 	return Others

@@ -9,13 +9,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // An Outage is a time in which no node served one class of operations, or served it for one key.
 type Outage struct {
 	Span
-	Class serving.Class
+	Class opclass.Class
 	// Key is empty if all keys were affected.
 	Key string
 	// Kind is empty if the whole class was affected.
@@ -45,7 +45,7 @@ func (o Outage) What() string {
 // Outages returns the parts of all outages that are within the span, the longest first. They count from a class's first
 // answer, because a system that never served it has no outage.
 func (r *Record) Outages(nodes []string, span Span) (all []Outage) {
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		first := r.Requests(class, r.nodes, r.Load()).FirstAnswer
 		if first == history.Never {
 			continue
@@ -74,7 +74,7 @@ func (r *Record) Outages(nodes []string, span Span) (all []Outage) {
 }
 
 // outage describes a span in which the nodes did not serve a class.
-func (r *Record) outage(class serving.Class, nodes []string, span Span) Outage {
+func (r *Record) outage(class opclass.Class, nodes []string, span Span) Outage {
 	o := Outage{Span: span, Class: class}
 	switch {
 	case r.driven: // A run fails as a whole, and uses one node at a time.
@@ -96,11 +96,11 @@ func (r *Record) outage(class serving.Class, nodes []string, span Span) Outage {
 // usual returns how long an update takes that is served.
 func (r *Record) usual() time.Duration {
 	served := func(s *series) []request { return xslices.Filter(s.requests, request.served) }
-	return medianLatency(xslices.FlatMap(r.seriesOf(serving.Updates, r.nodes), served))
+	return medianLatency(xslices.FlatMap(r.seriesOf(opclass.Updates, r.nodes), served))
 }
 
 // waiting returns the part of an outage from its first request to the end of its last.
-func (r *Record) waiting(class serving.Class, nodes []string, outage Span) Span {
+func (r *Record) waiting(class opclass.Class, nodes []string, outage Span) Span {
 	earlier := r.Requests(class, nodes, Span{outage.From - r.run.Manifest.Timeout, outage.From})
 	open := r.Requests(class, nodes, outage).Open
 	if earlier.Open.To > outage.From {
@@ -115,14 +115,14 @@ func (r *Record) waiting(class serving.Class, nodes []string, outage Span) Span 
 // OverloadEnds returns until when the clients' own requests explain an outage of the nodes. Under overload, the waits for
 // answers grow until they reach the timeout. That explains the outage only until the nodes could have worked off all its
 // requests at half of the rate at which they last answered, which comes soon once the clients slow down.
-func (r *Record) OverloadEnds(class serving.Class, nodes []string, outage Span) time.Duration {
+func (r *Record) OverloadEnds(class opclass.Class, nodes []string, outage Span) time.Duration {
 	timeout := r.run.Manifest.Timeout
 	replies := r.Requests(class, nodes, outage).Replies
-	if timeout <= 0 || replies[serving.TimedOut] <= replies[serving.Failed] {
+	if timeout <= 0 || replies[opclass.TimedOut] <= replies[opclass.Failed] {
 		return outage.From
 	}
-	during := func(span Span, classes ...serving.Class) []request {
-		all := xslices.FlatMap(classes, func(c serving.Class) []*series { return r.seriesOf(c, nodes) })
+	during := func(span Span, classes ...opclass.Class) []request {
+		all := xslices.FlatMap(classes, func(c opclass.Class) []*series { return r.seriesOf(c, nodes) })
 		return xslices.FlatMap(all, func(s *series) []request { return invoked(s.requests, span) })
 	}
 	isSlow := func(q request) bool { return q.served() && q.Length() >= timeout/2 }
@@ -131,10 +131,10 @@ func (r *Record) OverloadEnds(class serving.Class, nodes []string, outage Span) 
 	if len(answers) < minFailures || xslices.Count(answers[:minFailures], isSlow) < minFailures {
 		return outage.From
 	}
-	perTimeout := xslices.Count(during(Span{answers[0].From - timeout, answers[0].From + 1}, serving.Classes[:]...), isSlow)
+	perTimeout := xslices.Count(during(Span{answers[0].From - timeout, answers[0].From + 1}, opclass.Classes[:]...), isSlow)
 	until, cost := outage.From+timeout, 2*timeout/time.Duration(perTimeout)
 	for counted := outage.From; counted < until && until < outage.To; {
-		counted, until = until, until+cost*time.Duration(len(during(Span{counted, until}, serving.Classes[:]...)))
+		counted, until = until, until+cost*time.Duration(len(during(Span{counted, until}, opclass.Classes[:]...)))
 	}
 	return min(until, outage.To)
 }
@@ -142,7 +142,7 @@ func (r *Record) OverloadEnds(class serving.Class, nodes []string, outage Span) 
 // Unmeasured returns for how long during the span it is unknown whether some class was served.
 func (r *Record) Unmeasured(span Span) (longest time.Duration) {
 	span = span.Within(r.Load())
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		if asked := r.Requests(class, r.nodes, span); asked.Count() > 0 {
 			observed := span.Within(Span{asked.Open.From, history.Never})
 			longest = max(longest, observed.Length()-r.Timeline(class, r.nodes, observed).Observed())

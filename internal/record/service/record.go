@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
@@ -24,9 +24,9 @@ type Record struct {
 	end      time.Duration
 	interval time.Duration
 	nodes    []string // that clients went through, sorted
-	series   [len(serving.Classes)]map[string]*series
+	series   [len(opclass.Classes)]map[string]*series
 	keys     []KeyOutage
-	counted  iter.Seq2[*history.Operation, serving.Request] // those that show whether their class was served
+	counted  iter.Seq2[*history.Operation, opclass.Request] // those that show whether their class was served
 	driven   bool                                           // whether the requests are runs of a load
 }
 
@@ -40,13 +40,13 @@ type series struct {
 // A request is an operation that shows whether its node served.
 type request struct {
 	Span
-	reply   serving.Reply
+	reply   opclass.Reply
 	process int
 	// connected reports whether the process has had an answer before.
 	connected bool
 }
 
-func (q request) served() bool { return q.reply == serving.Answered }
+func (q request) served() bool { return q.reply == opclass.Answered }
 
 // Of measures a run. Only the operations of each key have to be in order, as they are in a packed history.
 func Of(run *history.Run) *Record {
@@ -76,9 +76,9 @@ func Of(run *history.Run) *Record {
 	}
 	r.nodes = slices.Sorted(maps.Keys(asked))
 	r.interval = intervalOf(run, len(r.nodes))
-	r.counted = func(yield func(*history.Operation, serving.Request) bool) {
+	r.counted = func(yield func(*history.Operation, opclass.Request) bool) {
 		for o := range run.History.Each() {
-			q, sent := serving.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
+			q, sent := opclass.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
 			_, measured := q.Measured()
 			lacked := q.Conditional && !supported[o.Kind]
 			if !sent || !measured || lacked || o.Invoke >= r.end {
@@ -90,7 +90,7 @@ func Of(run *history.Run) *Record {
 		}
 	}
 
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		r.series[class] = map[string]*series{}
 		for _, node := range r.nodes {
 			r.series[class][node] = &series{}
@@ -103,7 +103,7 @@ func Of(run *history.Run) *Record {
 		span := Span{o.Invoke, max(o.Invoke, o.Complete)}
 		s.requests = append(s.requests, request{span, q.Reply, o.Process, answered && first < o.Invoke})
 	}
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		for _, s := range r.series[class] {
 			s.complete(r.interval, run.Manifest.Timeout)
 		}
@@ -152,7 +152,7 @@ func (s *series) complete(interval, timeout time.Duration) {
 }
 
 // lastAnswers implements answerLog.
-func (r *Record) lastAnswers(class serving.Class, until time.Duration) iter.Seq2[string, time.Duration] {
+func (r *Record) lastAnswers(class opclass.Class, until time.Duration) iter.Seq2[string, time.Duration] {
 	return func(yield func(string, time.Duration) bool) {
 		for node, s := range r.series[class] {
 			if n, _ := slices.BinarySearch(s.answers, until); n > 0 && !yield(node, s.answers[n-1]) {
@@ -163,7 +163,7 @@ func (r *Record) lastAnswers(class serving.Class, until time.Duration) iter.Seq2
 }
 
 // LastAnswer returns when one of the nodes last served a class before the given time, or zero.
-func (r *Record) LastAnswer(class serving.Class, nodes []string, before time.Duration) (last time.Duration) {
+func (r *Record) LastAnswer(class opclass.Class, nodes []string, before time.Duration) (last time.Duration) {
 	for node, answered := range r.lastAnswers(class, before) {
 		if slices.Contains(nodes, node) {
 			last = max(last, answered)
@@ -192,8 +192,8 @@ func invoked(all []request, span Span) []request {
 
 // Requests summarizes the requests of one class that began during a span.
 type Requests struct {
-	// Replies counts them by their serving.Reply.
-	Replies [serving.TimedOut + 1]int
+	// Replies counts them by their opclass.Reply.
+	Replies [opclass.TimedOut + 1]int
 	// Open is from the first invocation to the last completion.
 	Open Span
 	// FirstAnswer is when the first was served, or history.Never.
@@ -209,7 +209,7 @@ func (q Requests) Count() (count int) {
 func (q Requests) Served() bool { return q.FirstAnswer != history.Never }
 
 // Requests returns what the nodes were asked during the span.
-func (r *Record) Requests(class serving.Class, nodes []string, span Span) Requests {
+func (r *Record) Requests(class opclass.Class, nodes []string, span Span) Requests {
 	all := Requests{Open: Span{history.Never, 0}, FirstAnswer: history.Never}
 	for _, s := range r.seriesOf(class, nodes) {
 		for _, q := range invoked(s.requests, span) {
@@ -223,7 +223,7 @@ func (r *Record) Requests(class serving.Class, nodes []string, span Span) Reques
 	return all
 }
 
-func (r *Record) seriesOf(class serving.Class, nodes []string) (all []*series) {
+func (r *Record) seriesOf(class opclass.Class, nodes []string) (all []*series) {
 	for _, node := range nodes {
 		if s := r.series[class][node]; s != nil && len(s.requests) > 0 {
 			all = append(all, s)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // Recovered returns when the system was whole again after a fault, or history.Never if the rest ended first. The rest
@@ -19,7 +19,7 @@ func (r *Record) Recovered(before, rest Span, lags Lags) time.Duration {
 		nodes = r.nodes
 	}
 	asked := false
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		if r.Requests(class, nodes, rest).Count() > 0 && r.Requests(class, r.nodes, r.Load()).Served() {
 			asked, whole = true, max(whole, r.outageEnd(class, nodes, rest))
 		}
@@ -28,7 +28,7 @@ func (r *Record) Recovered(before, rest Span, lags Lags) time.Duration {
 		return history.Never
 	}
 	if r.run.Manifest.LeaderOnly {
-		whole = max(whole, min(r.resumed(serving.Reads, nodes, rest), r.resumed(serving.Updates, nodes, rest)))
+		whole = max(whole, min(r.resumed(opclass.Reads, nodes, rest), r.resumed(opclass.Updates, nodes, rest)))
 	} else {
 		for _, node := range nodes {
 			whole = max(whole, r.nodeRecovered(node, before, rest))
@@ -51,7 +51,7 @@ func (r *Record) Recovered(before, rest Span, lags Lags) time.Duration {
 
 // resumed returns when the nodes first served a class during the rest, or history.Never. If they served the first request,
 // and that came late, nothing shows that they had not recovered at once.
-func (r *Record) resumed(class serving.Class, nodes []string, rest Span) time.Duration {
+func (r *Record) resumed(class opclass.Class, nodes []string, rest Span) time.Duration {
 	asked := r.Requests(class, nodes, rest)
 	if !asked.Served() || asked.Open.From-rest.From <= silence(r.interval, 0) {
 		return asked.FirstAnswer
@@ -60,7 +60,7 @@ func (r *Record) resumed(class serving.Class, nodes []string, rest Span) time.Du
 }
 
 // outageEnd is like resumed, but returns the start of the rest unless a request failed before the first answer.
-func (r *Record) outageEnd(class serving.Class, nodes []string, rest Span) time.Duration {
+func (r *Record) outageEnd(class opclass.Class, nodes []string, rest Span) time.Duration {
 	asked := r.Requests(class, nodes, rest)
 	if asked.Served() && r.Timeline(class, nodes, Span{asked.Open.From, asked.FirstAnswer + 1}).Down() < min(Noticeable, (asked.FirstAnswer-asked.Open.From)/2) {
 		return rest.From
@@ -74,9 +74,9 @@ func (r *Record) nodeRecovered(node string, before, rest Span) (recovered time.D
 		return history.Never
 	}
 	if after == Served {
-		recovered = min(r.resumed(serving.Reads, only, rest), r.resumed(serving.Updates, only, rest))
+		recovered = min(r.resumed(opclass.Reads, only, rest), r.resumed(opclass.Updates, only, rest))
 	}
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		// A node that refused updates before it became the primary has not taken that long to recover.
 		if r.Requests(class, only, before).Served() && r.Requests(class, only, rest).Served() {
 			recovered = max(recovered, r.outageEnd(class, only, rest))
@@ -94,7 +94,7 @@ func (r *Record) HasSilentNode(since time.Duration) bool {
 
 // stateOf says whether a node served any request during the span.
 func (r *Record) stateOf(node string, span Span) (s State) {
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		if asked := r.Requests(class, []string{node}, span); asked.Served() {
 			return Served
 		} else if asked.Count() > 0 {

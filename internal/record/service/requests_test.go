@@ -5,17 +5,17 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 func TestAModelsReadsDoNotHideItsFailingWrites(t *testing.T) {
 	var run history.Run
 	for at := time.Duration(0); at < time.Second; at += 10 * time.Millisecond {
 		run.History.Operations = append(run.History.Operations,
-			history.Operation{Node: "n1", Kind: serving.ModelRead, Invoke: at, Complete: at + 1, Outcome: history.OK},
+			history.Operation{Node: "n1", Kind: opclass.ModelRead, Invoke: at, Complete: at + 1, Outcome: history.OK},
 			history.Operation{Node: "n1", Kind: "op", Invoke: at, Complete: at + 1, Outcome: history.Fail, Error: "no quorum"})
 	}
-	for class, want := range map[serving.Class]time.Duration{serving.Reads: time.Second, serving.Updates: 0} {
+	for class, want := range map[opclass.Class]time.Duration{opclass.Reads: time.Second, opclass.Updates: 0} {
 		if got := Of(&run).Timeline(class, []string{"n1"}, Span{From: 0, To: time.Second}); !got.Measured() || got.Up() != want {
 			t.Errorf("%s: got %+v, want service for %v", class, got, want)
 		}
@@ -36,7 +36,7 @@ func TestASideServesWhileAnExistingSessionDoes(t *testing.T) {
 		read(0, at, at < expires)
 		read(1, at+step/2, false)
 	}
-	if up := Of(&run).Timeline(serving.Reads, []string{"n1"}, Span{From: 0, To: 5 * time.Second}).Up(); (up - expires).Abs() > step {
+	if up := Of(&run).Timeline(opclass.Reads, []string{"n1"}, Span{From: 0, To: 5 * time.Second}).Up(); (up - expires).Abs() > step {
 		t.Errorf("served reads for %v, want %v", up, expires)
 	}
 }
@@ -62,7 +62,7 @@ func TestARarelyAskedNodeDoesNotHideAnOutageOfUpdates(t *testing.T) {
 				ask("n2", history.Write, at, true)
 			}
 		}
-		if got := Of(&run).Timeline(serving.Updates, []string{"n1", "n2"}, Span{To: 4 * time.Second}).Down(); (got - want).Abs() > 2*step {
+		if got := Of(&run).Timeline(opclass.Updates, []string{"n1", "n2"}, Span{To: 4 * time.Second}).Down(); (got - want).Abs() > 2*step {
 			t.Errorf("if updates go on at n2 (%t), they were out for %v, want %v", updatesGoOn, got, want)
 		}
 	}

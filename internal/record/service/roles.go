@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // roles has what the warm-up has shown of a system's roles. They are not declared, so a way of not serving counts as a
@@ -32,16 +32,16 @@ func (r roles) pooled(s Scope) Scope {
 }
 
 // explains reports whether a role may be why a node gives the reply to a group of requests.
-func (r roles) explains(s Scope, reply serving.Reply) bool {
+func (r roles) explains(s Scope, reply opclass.Reply) bool {
 	if s.Group == Updates && r.peers[s.Node] {
 		return false
 	}
-	return r.replies[roleReply{s.Group, reply}] || s.Group == Updates && reply == serving.Refused
+	return r.replies[roleReply{s.Group, reply}] || s.Group == Updates && reply == opclass.Refused
 }
 
 type roleReply struct {
 	group Group
-	reply serving.Reply
+	reply opclass.Reply
 }
 
 // EndWarmUp learns the system's roles from the operations so far. Declared has the nodes' declared roles, if any.
@@ -70,7 +70,7 @@ func (l *Ledger) EndWarmUp(declared map[string]string) {
 			}
 		}
 	}
-	delete(l.roles.replies, roleReply{Reads, serving.TimedOut}) // no role lets reads hang
+	delete(l.roles.replies, roleReply{Reads, opclass.TimedOut}) // no role lets reads hang
 }
 
 // acceptSideBySide reports whether several nodes all accept updates. One that refuses the keys of other shards does not.

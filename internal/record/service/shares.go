@@ -7,7 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // The shares of failed requests from which a node that was reliable has not recovered, and from which it deserves a
@@ -74,7 +74,7 @@ func SharesOf(run *history.Run, span Span) (all []Share) {
 }
 
 // steadyScopesOf returns the scopes for whose steadiness an operation counts.
-func steadyScopesOf(o *history.Operation, m history.Manifest) (serving.Request, []Scope) {
+func steadyScopesOf(o *history.Operation, m history.Manifest) (opclass.Request, []Scope) {
 	if run, driven := driverrun.Of(*o); driven {
 		scopes := []Scope{{"", Runs, history.Kind(run.Key)}}
 		if run.Everywhere {
@@ -82,20 +82,20 @@ func steadyScopesOf(o *history.Operation, m history.Manifest) (serving.Request, 
 		}
 		return requestOfRun(run), scopes
 	}
-	request, sent := serving.RequestOf(o, m.Kinds, m.Timeout)
+	request, sent := opclass.RequestOf(o, m.Kinds, m.Timeout)
 	if !sent || !showsSteadiness(o, request) {
 		return request, nil
 	}
 	return request, []Scope{{request.Node, groupOf(request.Class), ""}}
 }
 
-func (s *Share) add(o *history.Operation, request serving.Request) {
+func (s *Share) add(o *history.Operation, request opclass.Request) {
 	if showsOnlyPresence(request) {
 		return
 	}
 	afterFailure := s.Failures > 0 && s.lastFailure == s.Requests
 	s.Requests++
-	if request.Outcome == serving.NotServed {
+	if request.Outcome == opclass.NotServed {
 		s.Failures++
 		s.lastFailure = s.Requests
 		s.Error = cmp.Or(o.Error, s.Error)

@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // A Silence is a series of requests that one node did not answer, not even with a proper refusal.
 type Silence struct {
-	Class       serving.Class
+	Class       opclass.Class
 	Requests    int
 	First, Last history.Operation
 }
@@ -33,15 +33,15 @@ func Silences(run *history.Run, limit time.Duration, exempt func(node string) []
 	end := min(run.PhaseBegins(history.Settling), run.PhaseBegins(history.Final))
 	for o := range run.History.Each() {
 		node := nodes[o.Node]
-		q, sent := serving.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
+		q, sent := opclass.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
 		if !sent || node == nil || o.Invoke >= end {
 			continue
 		}
-		mayLackKind := q.Conditional && serving.IsRefused(o)
-		if mayLackKind || !slices.Contains(serving.Classes[:], q.Class) {
+		mayLackKind := q.Conditional && opclass.IsRefused(o)
+		if mayLackKind || !slices.Contains(opclass.Classes[:], q.Class) {
 			continue
 		}
-		class, answered := q.Class, q.Reply == serving.Answered
+		class, answered := q.Class, q.Reply == opclass.Answered
 		if !node.mustAnswer(o, answered) || o.Invoke < begin {
 			continue
 		}
@@ -67,7 +67,7 @@ func Silences(run *history.Run, limit time.Duration, exempt func(node string) []
 type nodeService struct {
 	exempt   []Span // those that have not ended, ordered by From
 	up       bool   // whether it has answered since the last of them
-	silences [len(serving.Classes)]Silence
+	silences [len(opclass.Classes)]Silence
 
 	restored time.Duration         // when the last exemption ended
 	lastUse  map[int]time.Duration // when each process last sent it a request

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // A Timeline says when a group of nodes served one class of operations. It does so while any of them does. The zero
@@ -57,7 +57,7 @@ func (t Timeline) Resumes(outage Span) bool {
 }
 
 // Timeline returns when the nodes served a class during the span.
-func (r *Record) Timeline(class serving.Class, nodes []string, span Span) Timeline {
+func (r *Record) Timeline(class opclass.Class, nodes []string, span Span) Timeline {
 	type change struct {
 		at    time.Duration
 		state state
@@ -78,7 +78,7 @@ func (r *Record) Timeline(class serving.Class, nodes []string, span Span) Timeli
 			}
 		}
 	}
-	if class == serving.Updates {
+	if class == opclass.Updates {
 		for _, stop := range r.standstills(nodes, span) {
 			changes = append(changes, change{stop.From, allDown, 1}, change{stop.To, allDown, -1})
 		}
@@ -111,9 +111,9 @@ func (r *Record) Timeline(class serving.Class, nodes []string, span Span) Timeli
 // standstills returns the outages of reads in which updates failed too, and none was answered. A node that was asked
 // for no update in that time is then not assumed to have served them.
 func (r *Record) standstills(nodes []string, span Span) (found []Span) {
-	for _, outage := range r.Timeline(serving.Reads, nodes, span).Outages {
+	for _, outage := range r.Timeline(opclass.Reads, nodes, span).Outages {
 		stop, middle, failed := outage, outage.From+outage.Length()/2, false
-		for _, s := range r.seriesOf(serving.Updates, nodes) {
+		for _, s := range r.seriesOf(opclass.Updates, nodes) {
 			for _, q := range invoked(s.requests, Span{outage.From - r.run.Manifest.Timeout, outage.To}) {
 				switch {
 				case !q.served():

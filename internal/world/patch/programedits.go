@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/internal/world/choice"
 	"github.com/rashomon-io/rashomon/internal/world/protocol"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // programFiles are added to the standard library of a simulated program. They contain the code that
@@ -26,7 +26,7 @@ var sharedFiles = []string{
 // ForProgram is like [ForHarness], but its overlay turns a main package into a node of the simulation,
 // as for cluster.Program.Package. The result runs only under the harness. It requires linux/amd64 or linux/arm64.
 func ForProgram(ctx context.Context, dir string) (Toolchain, error) {
-	if host := choice.Host; !host.SimulatesPackages() {
+	if host := worldrules.Host; !host.SimulatesPackages() {
 		return Toolchain{}, fmt.Errorf("programs can be simulated only on linux/amd64 and linux/arm64, not %s/%s; use the process world", host.OS, host.Arch)
 	}
 	selected, err := toolchainFor(ctx, dir)

@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/failover"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
@@ -242,9 +242,9 @@ func (c *Case) sum() {
 			lostSeconds = append(lostSeconds, f.Loss.Length().Seconds())
 		}
 	}
-	c.Reads, c.Writes = uptime(anywhere, serving.Reads), uptime(anywhere, serving.Updates)
-	c.MajorityReads, c.MajorityWrites = uptime(majority, serving.Reads), uptime(majority, serving.Updates)
-	c.MinorityReads, c.MinorityWrites = uptime(minority, serving.Reads), uptime(minority, serving.Updates)
+	c.Reads, c.Writes = uptime(anywhere, opclass.Reads), uptime(anywhere, opclass.Updates)
+	c.MajorityReads, c.MajorityWrites = uptime(majority, opclass.Reads), uptime(majority, opclass.Updates)
+	c.MinorityReads, c.MinorityWrites = uptime(minority, opclass.Reads), uptime(minority, opclass.Updates)
 	if c.Decided > 0 && c.key().single() {
 		c.LongestRecovery = longestRecovery(xslices.Map(decided, func(f measure.Fault) time.Duration { return f.Recovery }))
 	}
@@ -267,7 +267,7 @@ func longestRecovery(times []time.Duration) time.Duration {
 	return slices.Max(times)
 }
 
-func uptime(sides []measure.Side, class serving.Class) *Uptime {
+func uptime(sides []measure.Side, class opclass.Class) *Uptime {
 	var u Uptime
 	var parts []part
 	for _, side := range sides {

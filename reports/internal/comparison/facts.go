@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
@@ -116,7 +116,7 @@ func (s System) leaderNote() (note string, doubtful bool) {
 		return "the leader of " + s.Name + " was not found before " + view.Counted(len(faults), "fault") + nameTheLeader, true
 	}
 	doubtful = slices.ContainsFunc(faults, func(f measure.Fault) bool {
-		writes := f.Majority.During[serving.Updates]
+		writes := f.Majority.During[opclass.Updates]
 		course, _ := courseOf(writes)
 		hiccups := (course == irregular || course == interrupted) && writes.Up() >= writes.Observed()*9/10
 		return f.Undecided != "" || course != always && !hiccups

@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // A Loss describes the acknowledged updates that a fault destroyed.
@@ -226,7 +226,7 @@ func (l *ledger) assignFailover(f *Fault, room Span) {
 	majorityLost := 2*xslices.Count(ofMajority, l.isLost) > len(lostDuring) && l.rolledBack(ofMajority, f.To)
 	loses := func(o *history.Operation) bool { return onMajority(o) == (majorityLost && f.parts != nil) }
 
-	failover := f.Majority.During[serving.Updates].Longest()
+	failover := f.Majority.During[opclass.Updates].Longest()
 	failedOver := failover.Length() >= service.Noticeable && failover.To < f.To
 	// If the others did not need the victims, their own losses are conflicts, and so are the victims' after they returned.
 	needed := failover.Length() >= service.Noticeable

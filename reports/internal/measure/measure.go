@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/failover"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 // A Span is a part of a run.
@@ -34,8 +34,8 @@ type Figures struct {
 // A Side is a group of nodes, and what their clients could do.
 type Side struct {
 	Nodes []string
-	// During covers the fault, and Around also some time before and after it. The index is a serving.Class.
-	During, Around [len(serving.Classes)]service.Timeline
+	// During covers the fault, and Around also some time before and after it. The index is a opclass.Class.
+	During, Around [len(opclass.Classes)]service.Timeline
 }
 
 // Run measures a run whose history is not packed. Earlier has the standstills of the trial that measured the system.
@@ -78,7 +78,7 @@ func Run(run *history.Run, result checker.Result, earlier ...failover.Standstill
 	}
 	figures.Calm = data.staleCurve(Span{From: 0, To: phase.From})
 	figures.Faulty = data.staleCurve(phase)
-	hasModelReads := slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool { return o.Kind == serving.ModelRead })
+	hasModelReads := slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool { return o.Kind == opclass.ModelRead })
 	figures.Unclassified = !hasModelReads && slices.ContainsFunc(run.History.Operations, func(o history.Operation) bool {
 		return run.Manifest.Kinds.Of(o.Kind) == history.Meaning{}
 	})

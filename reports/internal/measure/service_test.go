@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 func TestRareReadsOnOneSideAreNoOutage(t *testing.T) {
@@ -27,7 +27,7 @@ func TestRareReadsOnOneSideAreNoOutage(t *testing.T) {
 		run.History.Operations = append(run.History.Operations, o)
 	}
 	f := Run(run, checker.Result{}).Faults[0]
-	if minority, all := f.Minority.During[serving.Reads].Up(), f.Anywhere.During[serving.Reads].Up(); minority != 0 || all != 6*s {
+	if minority, all := f.Minority.During[opclass.Reads].Up(), f.Anywhere.During[opclass.Reads].Up(); minority != 0 || all != 6*s {
 		t.Errorf("the minority served for %v and the cluster for %v, want 0 and 6s", minority, all)
 	}
 }

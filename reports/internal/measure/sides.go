@@ -6,12 +6,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 )
 
 func (s *Side) measure(record *service.Record, during, around Span) {
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		s.During[class] = record.Timeline(class, s.Nodes, during)
 		s.Around[class] = record.Timeline(class, s.Nodes, around)
 	}
@@ -26,7 +26,7 @@ func endsDown(t service.Timeline, share float64) bool {
 // stopped returns the nodes that served a class before the fault, and ceased to although their side did not.
 func (s Side) stopped(record *service.Record, f *Fault) []string {
 	return xslices.Filter(s.Nodes, func(node string) bool {
-		return slices.ContainsFunc(serving.Classes[:], func(class serving.Class) bool {
+		return slices.ContainsFunc(opclass.Classes[:], func(class opclass.Class) bool {
 			only := []string{node}
 			own := record.Timeline(class, only, f.Span)
 			wasServing := record.Requests(class, only, Span{From: f.Context.From, To: f.From}).Served()

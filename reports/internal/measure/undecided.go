@@ -8,8 +8,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/failover"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/serving"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
@@ -27,11 +27,11 @@ const stalledShare = 0.25
 
 // missingFailover returns a reason if the majority needed a failover and the fault ended before one was seen.
 func (f *Fault) missingFailover(run *history.Run, record *service.Record) string {
-	family, updates := f.Event.Of(), record.Requests(serving.Updates, record.Nodes(), record.Load())
+	family, updates := f.Event.Of(), record.Requests(opclass.Updates, record.Nodes(), record.Load())
 	if run.Manifest.NoFailover || !f.Quorum || !family.Cuts && !family.Away || updates.Count() == 0 || f.takesDependency(run) {
 		return ""
 	}
-	writes := f.Majority.During[serving.Updates]
+	writes := f.Majority.During[opclass.Updates]
 	switch {
 	case !writes.Measured() && f.Role == cases.Leader:
 		return NoClients
@@ -46,7 +46,7 @@ func (f *Fault) missingFailover(run *history.Run, record *service.Record) string
 // decideWithout accepts a fault's missing failover as its result, if the system has once failed to take over in the whole
 // failover timeout. There is then no time by which the fault could have been planned to outlast a failover.
 func (f *Fault) decideWithout(standstills []failover.Standstill) {
-	writes := f.Majority.During[serving.Updates]
+	writes := f.Majority.During[opclass.Updates]
 	whole := xslices.Filter(standstills, func(s failover.Standstill) bool { return s.Whole })
 	if f.Undecided != NoFailover || !endsDown(writes, stalledShare) || len(whole) == 0 {
 		return
@@ -120,7 +120,7 @@ func (f *Fault) showsOtherSide(read *account.Read, d *data) bool {
 func unrecovered(run *history.Run, record *service.Record, rest Span) string {
 	nodes := run.Members(rest.To)
 	warmUp := Span{From: 0, To: run.PhaseBegins(history.Faults)}
-	for _, class := range serving.Classes {
+	for _, class := range opclass.Classes {
 		if endsDown(record.Timeline(class, nodes, rest), 0.5) && record.Timeline(class, nodes, warmUp).Up() > 0 {
 			return Unrecovered
 		}
@@ -128,7 +128,7 @@ func unrecovered(run *history.Run, record *service.Record, rest Span) string {
 	const enoughRequests = 5
 	anySilent := func(span Span) bool {
 		return slices.ContainsFunc(nodes, func(node string) bool {
-			reads, updates := record.Requests(serving.Reads, []string{node}, span), record.Requests(serving.Updates, []string{node}, span)
+			reads, updates := record.Requests(opclass.Reads, []string{node}, span), record.Requests(opclass.Updates, []string{node}, span)
 			return reads.Count()+updates.Count() >= enoughRequests && !reads.Served() && !updates.Served()
 		})
 	}

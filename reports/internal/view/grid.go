@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 )
 
 // A Grid is a table with grouped columns and titled sections, for a terminal or a page.

@@ -28,10 +28,10 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	statement "github.com/rashomon-io/rashomon/internal/execution/cause"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
-	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
 )
 
 //go:embed page.html

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/trial/summary"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 )
 
 // A conclusion is a run's result in plain words. It agrees with the exit code.

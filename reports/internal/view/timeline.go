@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
+	statement "github.com/rashomon-io/rashomon/internal/execution/cause"
 )
 
 // A timeline is the drawing of a violation: a lane a process, a bar an

@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 
@@ -68,7 +68,7 @@ func (s Server) install(ctx context.Context, world, version string, progress fun
 		_, err := s.at(version).Build(ctx, runtime.GOOS, runtime.GOARCH, progress)
 		return err
 	}
-	if world != choice.Docker {
+	if world != worldrules.Docker {
 		return nil // who has the engines gets the image
 	}
 	return ensure(ctx, images.Published(s.Image+version, s.at(version)), progress)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/internal/world/choice"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // oldServer compiles only with its own version of a module that Rashomon needs too. It exits if it
@@ -51,7 +51,7 @@ func main() {
 
 func TestSimulatedServerKeepsItsVersions(t *testing.T) {
 	testtier.Nightly(t, "builds a user's module for the simulation")
-	if !choice.Host.SimulatesPackages() {
+	if !worldrules.Host.SimulatesPackages() {
 		t.Skip("this platform cannot simulate packages")
 	}
 	checkServerKeepsItsVersions(t, "sim")

@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
-	"github.com/rashomon-io/rashomon/internal/feature/worlds"
+	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
 	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/rashomontest/compose"
 	_ "github.com/rashomon-io/rashomon/rashomontest/containers"
@@ -53,7 +53,7 @@ func world(target harness.Target) string {
 	lookup := func(name string) (cluster.World, error) {
 		return map[string]cluster.World{"docker": docker.World()}[name], nil
 	}
-	trial, err := worlds.Choose(context.Background(), harness.Trial{Target: target}, worlds.Request{Lookup: lookup})
+	trial, err := worldsetup.Choose(context.Background(), harness.Trial{Target: target}, worldsetup.Request{Lookup: lookup})
 	if err != nil {
 		return err.Error()
 	}
