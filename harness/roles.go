@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 
@@ -93,13 +92,14 @@ func (t Target) layOut(count int) (all layout, err error) {
 
 func (t Target) validateRoles() error {
 	for _, role := range t.Roles {
-		switch {
-		case role.Dependency && role.Serves:
-			return fmt.Errorf("trial: role %s of %s is a dependency, so it cannot serve the clients", role.Name, t)
-		case slices.ContainsFunc(maintenanceFaults, func(f cluster.Fault) bool { return role.Maintenance.has(f) && t.Maintenance.has(f) }):
+		if err := topology.ValidateServing(role.Serves, role.Dependency); err != nil {
+			return fmt.Errorf("trial: role %s of %s: %w", role.Name, t, err)
+		}
+		if err := topology.ValidatePort(role.Port, 0); role.Port != 0 && err != nil {
+			return fmt.Errorf("trial: invalid port of role %s: %w", role.Name, err)
+		}
+		if slices.ContainsFunc(maintenanceFaults, func(f cluster.Fault) bool { return role.Maintenance.has(f) && t.Maintenance.has(f) }) {
 			return fmt.Errorf("trial: role %s and %s itself have the same maintenance operation; give it only to roles", role.Name, t)
-		case role.Port < 0 || role.Port > math.MaxUint16:
-			return fmt.Errorf("trial: invalid port %d of role %s (want 1 to %d)", role.Port, role.Name, math.MaxUint16)
 		}
 	}
 	if t.MembersRole != "" && !slices.ContainsFunc(t.Roles, func(r Role) bool { return r.Name == t.MembersRole && !r.Dependency }) {

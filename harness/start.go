@@ -70,7 +70,7 @@ func (s *starter) start(ctx context.Context) error {
 			return fmt.Errorf("start the auxiliary services of %s: %w", s.trial.Target, err)
 		}
 	}
-	preparesFirst := traits.Of(&s.trial.Target).StartsClients
+	preparesFirst := traits.Of(&s.trial.Target).PrepareChecksReadiness
 	if preparesFirst {
 		if err := s.unlessExited(starting, s.prepare); err != nil {
 			return s.startError(starting, err)

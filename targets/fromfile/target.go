@@ -73,7 +73,8 @@ func Target(word string) (harness.Target, error) {
 	if target.World != nil {
 		target.WorldReason = cmp.Or(target.WorldReason, f.simulationReason())
 	}
-	traits.Of(&target).Portable, traits.Of(&target).StartsClients = true, true
+	declared := traits.Of(&target)
+	declared.WorldFollowsFaults, declared.InstallBuildsClients, declared.PrepareChecksReadiness = true, true, true
 	target.Install = f.install()
 	if f.StartRestarts != nil {
 		target.StartRestarts = cmp.Or(*f.StartRestarts, -1)

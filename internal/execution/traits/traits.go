@@ -17,8 +17,10 @@ type Declared struct {
 	// Nodes says what the nodes are, while Target.Program is still the function whose code is at Program.
 	Nodes   worldrules.Target
 	Program uintptr
-	// Portable means that the clients work in any world, so a trial may choose one that suits its faults.
-	Portable bool
-	// StartsClients means that Install builds the clients, and that Prepare is part of the readiness check.
-	StartsClients bool
+	// WorldFollowsFaults lets a trial replace the default world with one that can inject its faults.
+	WorldFollowsFaults bool
+	// InstallBuildsClients means that Install builds programs of the clients, which an attached cluster needs too.
+	InstallBuildsClients bool
+	// PrepareChecksReadiness means that Prepare is the last part of the readiness check, so nodes may still be restarted during it.
+	PrepareChecksReadiness bool
 }

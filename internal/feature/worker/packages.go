@@ -26,7 +26,7 @@ func BuildPackages(ctx context.Context, trial harness.Trial, progress io.Writer)
 			return err
 		}
 	}
-	if traits.Of(&target).StartsClients && target.Install != nil {
+	if traits.Of(&target).InstallBuildsClients && target.Install != nil {
 		return target.Install(ctx, trial.World.Name(), report)
 	}
 	return nil

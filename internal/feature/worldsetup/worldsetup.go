@@ -31,7 +31,7 @@ type Request struct {
 // Choose returns the trial with its World, or an error if the target cannot run there on this platform. The default is
 // the trial's world, or else the target's, or else containers if the target needs them, or else local processes.
 //
-// By default, a portable target gets netns instead of local processes if only that has one of the trial's faults.
+// A target whose world follows the faults gets netns instead of local processes if only that has one of the trial's faults.
 // Otherwise, if the trial has network faults or no Nemesis yet, netns becomes its Fallback. If there is a reason for a
 // default, it is in Target.WorldReason, and the trial prints it.
 func Choose(ctx context.Context, trial harness.Trial, r Request) (_ harness.Trial, err error) {
@@ -45,7 +45,7 @@ func Choose(ctx context.Context, trial harness.Trial, r Request) (_ harness.Tria
 		return trial, nil
 	}
 	trial.Target.WorldReason = cmp.Or(trial.Target.WorldReason, reason)
-	if traits.Of(&trial.Target).Portable {
+	if traits.Of(&trial.Target).WorldFollowsFaults {
 		r.fitFaults(ctx, &trial)
 	}
 	if trial.Target.WorldReason != "" {
