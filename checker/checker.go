@@ -58,6 +58,8 @@ type Model struct {
 	position func(Call, Answer) (int64, bool)
 	// ask are what Porcupine may be asked about a witness, in steps of the model's own.
 	ask func(witness []history.Operation) []model.Form
+	// step is what the model says of a few operations, if it has no ask.
+	step stepFunc
 	// engines are those that can decide the model, the preferred one first; nil if
 	// there is no choice.
 	engines []Engine

@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -35,9 +35,10 @@ type dataCheck struct {
 // which must so far have only the model's findings.
 func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Policy, r *draft) dataCheck {
 	m = m.builtIn()
-	transactional := m.name == Transactions.name || m.balances != nil && len(claim.Levels()) > 0
-	data := dataCheck{allowsLoss: claim.AllowsLoss(transactional), holdsNone: r.Lock != nil || r.IDs != nil || m.name == driverrun.Workload}
-	rules, covered := loss.RulesOf(m.name, m.balances)
+	row := modeltable.Of(m.name)
+	transactional := row.Has(history.Transact) || m.balances != nil && len(claim.Levels()) > 0
+	data := dataCheck{allowsLoss: claim.AllowsLoss(transactional), holdsNone: r.Lock != nil || r.IDs != nil || row.OnlyDrivers}
+	rules, covered := loss.RulesOf(row, m.balances)
 	covered = covered && m.kinds != nil
 	round, final := loss.FinalRound(run)
 	ordered := r.Verdict == Valid && (r.Transactions == nil || slices.Contains(r.Transactions.Held, history.StrictSerializable))
@@ -46,9 +47,9 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 		data.unaccounted = r.Statistics.Writes
 	}
 	switch {
-	case m.name == Set.name && claim.DefersWork():
+	case row.WorksOn(guarantee.Sets) && row.Losses == modeltable.Compared && claim.DefersWork():
 		data.holdsNone, data.unchecked = true, "a missing effect counts as work that was never done"
-	case m.function || m.name == Lease.name:
+	case m.function || row.Losses == modeltable.Expiring:
 		data.unchecked = opaque
 	case ordered || m.promise != "": // the model's own verdict covers the final reads
 		data.countFinalReads(run, round.From)
@@ -74,7 +75,7 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 		r.addLosses(report)
 		r.Unsettled = report.Condition()
 		data.diverged = r.addDivergence(ctx, claim, data.allowsLoss, report)
-		applicable := claim.Only(func(i int) bool { return claim.Guarantees()[i].Refusal(m.name) == "" })
+		applicable := claim.Only(func(i int) bool { return row.Refusal(claim.Guarantees()[i].Rules) == "" })
 		if data.allowsLoss && !applicable.LimitsLoss() {
 			data.severe = report.Severe(ctx)
 		}

@@ -103,13 +103,12 @@ func (m Model) forms(v anomaly.Violation) []model.Form {
 	if m.ask != nil {
 		return m.ask(v.Witness)
 	}
-	if m.name == Log.name && m.kinds != nil {
+	if slices.Contains(m.kinds, history.ReadLog) {
 		return logs.Forms(v.Witness, v.Omissions)
 	}
 	asked := m.users
 	if asked.Init == nil {
-		step := steps[m.name]
-		if step == nil {
+		if m.step == nil {
 			return nil
 		}
 		asked = porcupine.Model{
@@ -119,7 +118,7 @@ func (m Model) forms(v anomaly.Violation) []model.Form {
 				if answer.Outcome == history.Fail && !history.Kinds(nil).Of(call.Kind).Compares {
 					return true, state // it took no effect, and says nothing
 				}
-				return step(state.([]int64), call, answer, v.Elements)
+				return m.step(state.([]int64), call, answer, v.Elements)
 			},
 			Equal: func(a, b any) bool { return slices.Equal(a.([]int64), b.([]int64)) },
 		}
@@ -128,11 +127,9 @@ func (m Model) forms(v anomaly.Violation) []model.Form {
 	return []model.Form{{Model: whole, Operations: operations}}
 }
 
-// steps are what the models say of few operations that have no steps of their own. Of one whose
-// outcome is unknown, they tell what it does if it takes effect.
-var steps = map[string]func(held []int64, call Call, answer Answer, elements []int64) (bool, []int64){
-	Register.name: stepRegister, Counter.name: stepCounter, Queue.name: stepQueue, IDs.name: stepIDs, Set.name: stepSet,
-}
+// A stepFunc is what a model says of few operations that have no steps of their own. Of one whose
+// outcome is unknown, it tells what it does if it takes effect.
+type stepFunc func(held []int64, call Call, answer Answer, elements []int64) (bool, []int64)
 
 func stepRegister(held []int64, call Call, answer Answer, _ []int64) (bool, []int64) {
 	given := call.Input.Ints()

@@ -15,12 +15,13 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // ofDrivers is the model of a trial without clients. It knows nothing of what a run does to the data.
 var ofDrivers = Model{
-	name: driverrun.Workload, kinds: []history.Kind{history.DriverRun}, json: true,
+	name: modeltable.Drivers.Name, kinds: modeltable.Drivers.Operations, json: true,
 	judge: func(context.Context, *history.Run, Options, *draft) {},
 }
 

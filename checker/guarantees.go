@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
 	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -28,8 +29,9 @@ func (m Model) checkGuarantees(ctx context.Context, run *history.Run, claim poli
 	if !known {
 		return slices.Repeat([]weaker.Finding{{Inapplicable: "no model could check the history"}}, len(claim.Guarantees()))
 	}
+	row := modeltable.Of(name)
 	t := weaker.Trial{
-		Run: run, Policy: claim, Model: name, Balances: m.builtIn().balances, Budget: options.Budget.court(),
+		Run: run, Policy: claim, Model: row, Balances: m.builtIn().balances, Budget: options.Budget.court(),
 		Violations: r.Violations,
 		Ordered:    linearizable(parts, verdicts),
 		Level:      r.isolation,
@@ -39,7 +41,7 @@ func (m Model) checkGuarantees(ctx context.Context, run *history.Run, claim poli
 		},
 		Tell: func(key string, o *history.Operation) string {
 			teller := sentence.Teller{Run: run, Key: key}
-			if name == VersionedRegister.name {
+			if row.Versioned {
 				return versions.Dated(teller, o)
 			}
 			return teller.Dated(o)

@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/keyvalues"
 	"github.com/rashomon-io/rashomon/checker/internal/leases"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -18,16 +18,15 @@ import (
 // If every acknowledged operation reports a revision, the check replays them in that order, in nearly linear time.
 // Otherwise it searches for an order, which can run out of time. A claim that allows "inconsistent snapshot" asks
 // only that each key be linearizable.
-var KV = kvModel("kv", false)
+var KV = kvModel(modeltable.KV, false)
 
 // Watch is KV with watches. Their events must be ordered, unique, complete and atomic per transaction, and must
 // arrive once the faults are over. Each of these properties has its own anomaly, which a claim can allow.
-var Watch = kvModel("watch", true)
+var Watch = kvModel(modeltable.Watch, true)
 
-func kvModel(name string, watches bool) Model {
+func kvModel(row *modeltable.Model, watches bool) Model {
 	return Model{
-		name: name, json: true, engines: []Engine{Polynomial},
-		kinds: []history.Kind{kv.Get, kv.Range, kv.Put, kv.Delete, kv.Transact, kv.Compact, kv.Watch, kv.Events},
+		name: row.Name, kinds: row.Operations, json: true, engines: []Engine{Polynomial},
 		judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 			report := keyvalues.Decide(ctx, run, options.Budget.court(), watches)
 			result.take(report.Answer)
@@ -43,8 +42,8 @@ func kvModel(name string, watches bool) Model {
 // acknowledged in time, must disappear within twice its TTL and 20 s of its last renewal and the last fault, and
 // must not return, neither for a read nor for a renewal.
 var Lease = Model{
-	name: "lease", promise: "the deadlines of leases", json: true, engines: []Engine{Polynomial},
-	kinds: []history.Kind{kv.Grant, kv.Renew, kv.Get},
+	name: modeltable.Lease.Name, promise: "the deadlines of leases", json: true, engines: []Engine{Polynomial},
+	kinds: modeltable.Lease.Operations,
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, gaps := leases.Decide(ctx, run, options.Budget.court())
 		result.take(answer)

@@ -17,14 +17,16 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/transactions"
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Register is the model of registers: read, write, compare-and-set, create-if-absent
 // and delete, each key by itself.
 var Register = Model{
-	name:    "register",
-	kinds:   []history.Kind{history.Read, history.Write, history.CompareAndSet, history.CreateIfAbsent, history.Delete},
+	name:    modeltable.Register.Name,
+	kinds:   modeltable.Register.Operations,
+	step:    stepRegister,
 	engines: []Engine{Zones, Search, Porcupine},
 	packed:  true,
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
@@ -45,9 +47,9 @@ var Register = Model{
 // update. Versions may have gaps, for some stores count all their updates alike.
 // Result.StaleReads are those that versions tell.
 var VersionedRegister = Model{
-	name:      "versioned-register",
-	versioned: true,
-	kinds:     []history.Kind{history.Read, history.Write, history.CompareAndSet},
+	name:      modeltable.VersionedRegister.Name,
+	versioned: modeltable.VersionedRegister.Versioned,
+	kinds:     modeltable.VersionedRegister.Operations,
 	engines:   []Engine{Porcupine},
 	ask:       versions.Forms,
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
@@ -79,8 +81,9 @@ var VersionedRegister = Model{
 //
 // A removed element that all final reads show is a value resurrected, and also a lost commit.
 var Set = Model{
-	name:    "set",
-	kinds:   []history.Kind{history.Add, history.ReadAll, history.Remove},
+	name:    modeltable.Set.Name,
+	kinds:   modeltable.Set.Operations,
+	step:    stepSet,
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, set := sets.Decide(ctx, run, options.Budget.court())
@@ -106,8 +109,9 @@ var Set = Model{
 // began; in a run that was cut off before that, nothing is. LostCommits is the least
 // number of increments that amount to it.
 var Counter = Model{
-	name:    "counter",
-	kinds:   []history.Kind{history.Increment, history.Read},
+	name:    modeltable.Counter.Name,
+	kinds:   modeltable.Counter.Operations,
+	step:    stepCounter,
 	engines: []Engine{Polynomial, Porcupine},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, totals := counters.Decide(ctx, run, options.Budget.court(), string(options.Engine))
@@ -131,8 +135,9 @@ var Counter = Model{
 //     it, whenever it was invoked, for nobody knows when it took effect; so what is
 //     certain is how many more of them there are than such dequeues.
 var Queue = Model{
-	name:    "queue",
-	kinds:   []history.Kind{history.Enqueue, history.Dequeue},
+	name:    modeltable.Queue.Name,
+	kinds:   modeltable.Queue.Operations,
+	step:    stepQueue,
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, queue := queues.Decide(ctx, run, options.Budget.court(), true)
@@ -183,8 +188,8 @@ var ReentrantLock = lockModel(true)
 
 func lockModel(reentrant bool) Model {
 	return Model{
-		name:    "lock",
-		kinds:   []history.Kind{history.Acquire, history.Release, history.Use},
+		name:    modeltable.Lock.Name,
+		kinds:   modeltable.Lock.Operations,
 		engines: []Engine{Polynomial},
 		ask: func(witness []history.Operation) []model.Form {
 			return []model.Form{locks.FormOf(reentrant, witness)}
@@ -246,9 +251,9 @@ type BankRules struct {
 // BankOf is the model of a bank by its rules; see Bank.
 func BankOf(rules BankRules) Model {
 	return Model{
-		name:     "bank",
+		name:     modeltable.Bank.Name,
 		balances: rules.Balances,
-		kinds:    []history.Kind{history.Transfer, history.ReadAll},
+		kinds:    modeltable.Bank.Operations,
 		engines:  []Engine{Polynomial, Porcupine},
 		ask:      func(witness []history.Operation) []model.Form { return banks.Forms(banks.Rules(rules), witness) },
 		judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
@@ -264,8 +269,9 @@ func BankOf(rules BankRules) Model {
 // linearizable iff no two acknowledged operations got the same id; one of unknown
 // outcome tells nobody which id it got, so it takes part in nothing.
 var IDs = Model{
-	name:    "unique-ids",
-	kinds:   []history.Kind{history.Generate},
+	name:    modeltable.IDs.Name,
+	kinds:   modeltable.IDs.Operations,
+	step:    stepIDs,
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, ids := ids.Decide(ctx, run, options.Budget.court())
@@ -293,8 +299,8 @@ var IDs = Model{
 //   - gap: a read shows entries on both sides of offsets that have none. Some systems promise
 //     no more than growing offsets; their claims admit it.
 var Log = Model{
-	name:    "log",
-	kinds:   []history.Kind{history.Append, history.ReadLog},
+	name:    modeltable.Log.Name,
+	kinds:   modeltable.Log.Operations,
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, log := logs.Decide(ctx, run, options.Budget.court())
@@ -328,8 +334,8 @@ const (
 //     and after the client's call had ended, had not decided. To be in doubt while a fault
 //     lasts is none; it is counted.
 var AtomicCommit = Model{
-	name:    "atomic-commit",
-	kinds:   []history.Kind{history.Commit, history.Decisions},
+	name:    modeltable.AtomicCommit.Name,
+	kinds:   modeltable.AtomicCommit.Operations,
 	engines: []Engine{Polynomial},
 	ask:     commits.Forms,
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
@@ -349,8 +355,8 @@ var AtomicCommit = Model{
 // Lists take about as many steps as elements were read. Registers do not reveal the order of
 // their writes, so they need a search, which can run out of time.
 var Transactions = Model{
-	name:    "transactions",
-	kinds:   []history.Kind{history.Transact},
+	name:    modeltable.Transactions.Name,
+	kinds:   modeltable.Transactions.Operations,
 	json:    true,
 	engines: []Engine{Polynomial},
 	ask:     transactions.Forms,

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/topics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -42,8 +43,8 @@ func Named(name string) (Model, bool) {
 // alternate, whichever process calls them. Operations that fail have no effect. Fencing tokens,
 // if any, must increase. The verdict is exact. Use Lock for leases.
 var Mutex = Model{
-	name:    "mutex",
-	kinds:   []history.Kind{history.Acquire, history.Release},
+	name:    modeltable.Mutex.Name,
+	kinds:   modeltable.Mutex.Operations,
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, lock := locks.DecideMutex(ctx, run, options.Budget.court())
@@ -66,10 +67,10 @@ var Mutex = Model{
 // verdict is Unknown if dequeues with unknown outcome may have removed all missing elements.
 // Elements may repeat.
 var AtLeastOnceQueue = Model{
-	name:    "total-queue",
+	name:    modeltable.AtLeastOnceQueue.Name,
 	promise: "at-least-once delivery",
 	ignores: []anomaly.Name{anomaly.OutOfOrder},
-	kinds:   []history.Kind{history.Enqueue, history.Dequeue},
+	kinds:   modeltable.AtLeastOnceQueue.Operations,
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, queue := queues.DecideAtLeastOnce(ctx, run, options.Budget.court())
@@ -88,10 +89,10 @@ const eventualConsistency = "eventual consistency"
 //     process's last read in the final phase misses one that was known before that phase.
 //   - phantom read: a read returns an element that no client had added.
 var EventualSet = Model{
-	name:    "g-set",
+	name:    modeltable.EventualSet.Name,
 	promise: eventualConsistency,
 	ignores: []anomaly.Name{anomaly.StaleRead, anomaly.DirtyRead},
-	kinds:   []history.Kind{history.Add, history.ReadAll},
+	kinds:   modeltable.EventualSet.Operations,
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, set := eventual.Sets(ctx, run, options.Budget.court())
@@ -107,10 +108,10 @@ var EventualSet = Model{
 // the negative and of the positive increments invoked so far. Without a final phase, the verdict
 // is Valid only if the processes' last reads after the last increment are right.
 var EventualCounter = Model{
-	name:    "pn-counter",
+	name:    modeltable.EventualCounter.Name,
 	promise: eventualConsistency,
 	ignores: []anomaly.Name{anomaly.StaleRead, anomaly.DirtyRead},
-	kinds:   []history.Kind{history.Increment, history.Read},
+	kinds:   modeltable.EventualCounter.Operations,
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, counter := eventual.Counters(ctx, run, options.Budget.court())
@@ -139,10 +140,10 @@ var EventualCounter = Model{
 // The verdict is Unknown if other acknowledged messages are never polled, or if a poll with
 // unknown outcome may have consumed the missing ones.
 var Kafka = Model{
-	name:    "kafka",
+	name:    modeltable.Kafka.Name,
 	promise: "ordered, durable logs",
 	ignores: []anomaly.Name{anomaly.StaleRead, anomaly.Gap, anomaly.G0},
-	kinds:   []history.Kind{history.Send, history.Poll, history.SendPoll, history.Assign, history.Subscribe, history.Reconnect, history.Describe},
+	kinds:   modeltable.Kafka.Operations,
 	json:    true,
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -26,10 +27,11 @@ func (m Model) markRealTime(run *history.Run, claim policy.Policy, result *Resul
 		parts = []Model{m}
 	}
 	name, _ := named(parts, run)
-	if !slices.Contains([]string{Register.name, VersionedRegister.name, Set.name, Queue.name, Log.name}, name) {
+	row := modeltable.Of(name)
+	if !row.Traceable {
 		return
 	}
-	sources, proven := newSources(run, name == VersionedRegister.name), false
+	sources, proven := newSources(run, row.Versioned), false
 	for i, v := range result.Violations {
 		if v.Anomaly == anomaly.PhantomRead {
 			_, _, lacks := sources.lacking(v.Witness)

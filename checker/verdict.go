@@ -15,6 +15,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -95,10 +97,10 @@ func (r *Result) forbidden(run *history.Run, claim policy.Policy, data dataCheck
 				p.refute(v.Title())
 			}
 		}
-		if r.Model == driverrun.Workload {
+		if modeltable.Of(r.Model).OnlyDrivers {
 			p.waive(weaker.NeedsClient)
 		}
-		if !canShow(r.Model, name) && len(r.Parts) == 0 {
+		if !canShow(modeltable.Of(r.Model), name) && len(r.Parts) == 0 {
 			p.waive(fmt.Sprintf("it needs the %s workload", name.Of()))
 		}
 		p.doubt(cmp.Or(r.hiddenCycle(name), r.undecided(nil)))
@@ -129,11 +131,15 @@ func (r *Result) occasions(run *history.Run, name anomaly.Name) int {
 	return swaps
 }
 
-// canShow reports whether histories of the named model can have the anomaly.
-func canShow(model string, name anomaly.Name) bool {
-	related := map[string]string{"total-queue": "queue", "mutex": "lock", "kafka": "log", "watch": "kv"}
-	return name.Of() == "" || name.Of() == model || name.Of() == related[model] ||
-		name == anomaly.DuplicateElements && strings.HasSuffix(model, "set") || name == anomaly.G1c && model == "kafka"
+// canShow reports whether histories of a model can have the anomaly.
+func canShow(row *modeltable.Model, name anomaly.Name) bool {
+	switch {
+	case name == anomaly.DuplicateElements && row.WorksOn(guarantee.Sets):
+		return true
+	case name == anomaly.G1c && row.ReadCycles:
+		return true
+	}
+	return name.Of() == "" || name.Of() == row.Name || name.Of() == row.AnomaliesOf
 }
 
 // undecided returns why the history may have violations that were not found, apart from the given gaps.

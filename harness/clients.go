@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
@@ -110,7 +111,7 @@ func (c *clients) binds(ctx context.Context) (lack, err error) {
 		cannotSwap.Store(onlyReadsAndWrites)
 		kinds := capability.Optional(client, workload, lacks)
 		if deletesRequested && capability.Inherited(client, workload) {
-			kinds = append(kinds, capability.Removals[workload])
+			kinds = append(kinds, workloadtable.Of(workload).Removal)
 		}
 		optional.Store(&kinds)
 		if _, err := c.trial.bind(client); err != nil {

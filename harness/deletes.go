@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 func (t *Trial) validateDeletes() error {
@@ -13,8 +14,8 @@ func (t *Trial) validateDeletes() error {
 		return fmt.Errorf("trial: invalid tombstone lifetime %v (want a positive duration)", t.Target.TombstoneLifetime)
 	case t.Deletes < -1 || t.Deletes > capability.MaxDeletes:
 		return fmt.Errorf("trial: invalid percentage of deletes %d (want 1 to %d, or -1 for none)", t.Deletes, capability.MaxDeletes)
-	case t.Deletes > 0 && capability.Removals[t.Workload.Name()] == "":
-		return fmt.Errorf("trial: Deletes applies to the register, set and kv workloads, not to %s", t.Workload.Name())
+	case t.Deletes > 0 && workloadtable.Of(t.Workload.Name()).Removal == "":
+		return fmt.Errorf("trial: Deletes applies to %s, not to %s", capability.DeletingWorkloads(), t.Workload.Name())
 	}
 	return nil
 }
@@ -22,7 +23,7 @@ func (t *Trial) validateDeletes() error {
 // deletion returns the Deletes and CanDelete of its workers. A client must have been opened. Some clients need a running
 // node for that, so a hunt cannot always know whether it may ask for deletes.
 func (t *Trial) deletion() (percent int, canDelete bool) {
-	kind := capability.Removals[t.Workload.Name()]
+	kind := workloadtable.Of(t.Workload.Name()).Removal
 	canDelete = slices.Contains(t.optional, kind)
 	if t.Deletes > 0 && !canDelete {
 		t.tell("warning: the client declares no %s, so this trial deletes nothing", kind)

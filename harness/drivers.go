@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/world/commands"
 )
 
@@ -40,7 +41,9 @@ func (t *Trial) driven() history.Driven {
 func (t *Trial) hasClients() bool { return t.driven() != history.DrivenAlone }
 
 // isUnloaded reports whether the trial has neither clients nor drivers.
-func (t *Trial) isUnloaded() bool { return !t.hasClients() && t.Workload.Name() == driverrun.NoLoad }
+func (t *Trial) isUnloaded() bool {
+	return !t.hasClients() && workloadtable.Of(t.Workload.Name()).Load == workloadtable.Unloaded
+}
 
 // hasFinishedDriving reports whether a node's exit is the regular end of its load.
 func (t *Trial) hasFinishedDriving(node cluster.Node, status string) bool {

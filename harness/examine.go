@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
@@ -24,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // A Sampler is a Workload that can be tried before any trial.
@@ -93,7 +93,7 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 	}
 	if trial.Workload == nil && trial.Target.Drivers != nil {
 		return found, fmt.Errorf(`%s has drivers but no client to examine; try them with "run --nemesis none"`, trial.Target)
-	} else if trial.Workload == nil && trial.Target.Defaults.Workload == driverrun.NoLoad {
+	} else if trial.Workload == nil && workloadtable.Of(trial.Target.Defaults.Workload).Load == workloadtable.Unloaded {
 		return found, fmt.Errorf(`%s has no client to examine; try its nodes with "run --nemesis none"`, trial.Target)
 	} else if trial.Workload == nil {
 		return found, cmp.Or(lacks, errors.New("no workload to run"))

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
@@ -18,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 const (
@@ -55,10 +55,10 @@ func (h healthyPhase) run(ctx context.Context) {
 	event := history.Event{Type: history.PhaseBegins, Phase: history.Healthy}
 	retirer, retires := h.trial.Workload.(keyRetirer)
 	var inTime bool
-	switch name := h.trial.Workload.Name(); {
-	case retires, name == checker.Register.String(), name == checker.Set.String():
+	switch begins := workloadtable.Of(h.trial.Workload.Name()).Healthy; {
+	case retires, begins == workloadtable.OnceAgreed:
 		event.Detail, inTime = h.awaitAgreement(ctx)
-	case name == checker.Queue.String(), name == checker.Lock.String(), name == checker.IDs.String():
+	case begins == workloadtable.AfterWait:
 		wait := cmp.Or(h.trial.Timeouts.Settle, blindWait)
 		h.trial.tell("waiting %v for the system to settle before the healthy phase …", wait)
 		wait = max(wait, h.untilFaultsFade())

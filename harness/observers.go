@@ -4,7 +4,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
@@ -12,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 const (
@@ -96,5 +96,5 @@ func (t *Trial) leavesKeysUnread() bool {
 	claim := t.policy()
 	_, replayed := t.Workload.(again)
 	catchesUp := claim.Needs(guarantee.UnreadKeys) || claim.Forbids(anomaly.LostCommit)
-	return catchesUp && !replayed && !t.idlesDuringSteps() && t.Nodes > 1 && t.Workload.Name() == checker.Register.String() && claim.Allows(anomaly.StaleRead)
+	return catchesUp && !replayed && !t.idlesDuringSteps() && t.Nodes > 1 && workloadtable.Of(t.Workload.Name()).HasRegisters() && claim.Allows(anomaly.StaleRead)
 }

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
@@ -21,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
@@ -42,7 +42,7 @@ func (r *run) tryWritesAfterSteps(ctx context.Context) {
 		r.recorder.Event(history.Event{Type: history.Trouble, Reason: r.ownWrites.untested})
 		return
 	}
-	hasRegisters := r.idlesDuringSteps() && r.Workload.Name() == checker.Register.String()
+	hasRegisters := r.idlesDuringSteps() && workloadtable.Of(r.Workload.Name()).HasRegisters()
 	hadFaults := r.load.Situation.LastHealed() > 0
 	if !hasRegisters || !hadFaults || r.isShared() || r.ownWrites.when != drivers.WritesAfterSteps {
 		return

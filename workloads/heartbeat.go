@@ -6,33 +6,87 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
-func init() { heartbeat.For = heartbeatOf }
+// HeartbeatPlan returns the operations of the observers.
+//
+// Deprecated: For Rashomon's own use.
+func (Register) HeartbeatPlan(outer any) *heartbeat.Plan {
+	return heartbeatOf(outer, workloadtable.Register, Register.heartbeat)
+}
 
-// heartbeatOf implements heartbeat.For. Queues, locks, IDs, leases and atomic commits have no harmless operations.
-func heartbeatOf(workload any) *heartbeat.Plan {
-	switch w := workload.(type) {
-	case Register:
-		return w.heartbeat()
-	case Set:
-		plan := onOneObject(readAll, func(value int64) history.Operation { return onElement(history.Add, value) })
-		plan.CostlyReads = w == Set{}
-		return plan
-	case Counter:
-		return onOneObject(read, func(int64) history.Operation { return increment })
-	case Bank:
-		return onOneObject(readAll, func(value int64) history.Operation {
-			return history.Operation{Kind: history.Transfer, Input: history.Ints(value%bankAccounts, (value+1)%bankAccounts, 1)}
-		})
-	case Log:
-		return logHeartbeat()
-	case *KV:
-		return w.heartbeat()
-	case *Transactions:
-		return w.heartbeat()
+// HeartbeatPlan returns the operations of the observers.
+//
+// Deprecated: For Rashomon's own use.
+func (Set) HeartbeatPlan(outer any) *heartbeat.Plan {
+	return heartbeatOf(outer, workloadtable.Set, Set.heartbeat)
+}
+
+// HeartbeatPlan returns the operations of the observers.
+//
+// Deprecated: For Rashomon's own use.
+func (Counter) HeartbeatPlan(outer any) *heartbeat.Plan {
+	return heartbeatOf(outer, workloadtable.Counter, Counter.heartbeat)
+}
+
+// HeartbeatPlan returns the operations of the observers.
+//
+// Deprecated: For Rashomon's own use.
+func (Bank) HeartbeatPlan(outer any) *heartbeat.Plan {
+	return heartbeatOf(outer, workloadtable.Bank, Bank.heartbeat)
+}
+
+// HeartbeatPlan returns the operations of the observers.
+//
+// Deprecated: For Rashomon's own use.
+func (Log) HeartbeatPlan(outer any) *heartbeat.Plan {
+	return heartbeatOf(outer, workloadtable.Log, Log.heartbeat)
+}
+
+// HeartbeatPlan returns the operations of the observers.
+//
+// Deprecated: For Rashomon's own use.
+func (*KV) HeartbeatPlan(outer any) *heartbeat.Plan {
+	return heartbeatOf(outer, workloadtable.KV, (*KV).heartbeat)
+}
+
+// HeartbeatPlan returns the operations of the observers.
+//
+// Deprecated: For Rashomon's own use.
+func (*Transactions) HeartbeatPlan(outer any) *heartbeat.Plan {
+	// All mixes, including a user's own, have the heartbeat of the default one.
+	return heartbeatOf(outer, workloadtable.ListAppend, (*Transactions).heartbeat)
+}
+
+// heartbeatOf implements [heartbeat.Source] for the built-in workload W.
+func heartbeatOf[W any](outer any, row *workloadtable.Workload, operations func(W) *heartbeat.Plan) *heartbeat.Plan {
+	workload, builtIn := outer.(W)
+	if !builtIn || row.Heartbeat == workloadtable.NoHeartbeat {
+		return nil
 	}
-	return nil
+	plan := operations(workload)
+	if plan != nil {
+		plan.Registers = row.Heartbeat == workloadtable.AnyKey
+		plan.OwnKeys = plan.Registers || row.Heartbeat == workloadtable.OwnKeys
+	}
+	return plan
+}
+
+func (s Set) heartbeat() *heartbeat.Plan {
+	plan := onOneObject(readAll, func(value int64) history.Operation { return onElement(history.Add, value) })
+	plan.CostlyReads = s == Set{}
+	return plan
+}
+
+func (Counter) heartbeat() *heartbeat.Plan {
+	return onOneObject(read, func(int64) history.Operation { return increment })
+}
+
+func (Bank) heartbeat() *heartbeat.Plan {
+	return onOneObject(readAll, func(value int64) history.Operation {
+		return history.Operation{Kind: history.Transfer, Input: history.Ints(value%bankAccounts, (value+1)%bankAccounts, 1)}
+	})
 }
 
 // onOneObject returns the plan of a workload whose only object lives for the whole trial.
@@ -65,12 +119,11 @@ func (r Register) heartbeat() *heartbeat.Plan {
 		Read: func(slot int, _ string) history.Operation {
 			return history.Operation{Kind: history.Read, Key: registerKey(0, heartbeatIndex(slot, r.Keys, chosen))}
 		},
-		OwnKeys: true, Registers: true,
 	}
 }
 
-// logHeartbeat reads the end of the log, as far as the node has shown it.
-func logHeartbeat() *heartbeat.Plan {
+// heartbeat reads the end of the log, as far as the node has shown it.
+func (Log) heartbeat() *heartbeat.Plan {
 	var mu sync.Mutex
 	shown := map[string]int64{}
 	return &heartbeat.Plan{
@@ -116,8 +169,7 @@ func (t *Transactions) heartbeat() *heartbeat.Plan {
 		return transact([]MicroOp{{Does: t.does(changes), Key: t.key(0, index), Value: value}})
 	}
 	return &heartbeat.Plan{
-		Update:  func(slot int, value int64) history.Operation { return step(slot, true, observedValues+value) },
-		Read:    func(slot int, _ string) history.Operation { return step(slot, false, 0) },
-		OwnKeys: true,
+		Update: func(slot int, value int64) history.Operation { return step(slot, true, observedValues+value) },
+		Read:   func(slot int, _ string) history.Operation { return step(slot, false, 0) },
 	}
 }

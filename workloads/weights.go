@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
-	"github.com/rashomon-io/rashomon/internal/execution/capability"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // Weighed returns one of the built-in workloads with the weights that a file gives to its
@@ -177,7 +177,7 @@ func (f weights) validateWeights(usual harness.Workload) error {
 			return fmt.Errorf("weights: %s needs a weight greater than 0", o.Kind)
 		}
 	}
-	if kind, ok := capability.Removals[usual.Name()]; ok {
+	if kind := workloadtable.Of(usual.Name()).Removal; kind != "" {
 		known = append(known, string(kind))
 	}
 	for kind, weight := range f.Weights {

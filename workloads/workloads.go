@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // All returns the workloads with their defaults, in the order of lists. They are
@@ -31,7 +31,7 @@ func ByName(name string, own ...harness.Workload) (harness.Workload, error) {
 		}
 		names = append(names, workload.Name())
 	}
-	if name == driverrun.Workload || name == driverrun.NoLoad {
+	if !workloadtable.Of(name).HasClients() {
 		return onlyDrivers{name: name}, nil
 	}
 	return nil, fmt.Errorf("unknown workload %q (available: %s)", name, strings.Join(names, ", "))

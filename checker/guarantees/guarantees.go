@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -68,7 +69,7 @@ func Judge(ctx context.Context, t Trial) []Result {
 		return nil
 	}
 	findings := weaker.Check(ctx, weaker.Trial{
-		Run: t.Run, Policy: claim, Model: t.Model, Balances: t.Balances, Budget: court.Budget{MemoryBytes: t.MemoryBytes}, Tell: t.Tell,
+		Run: t.Run, Policy: claim, Model: modeltable.Of(t.Model), Balances: t.Balances, Budget: court.Budget{MemoryBytes: t.MemoryBytes}, Tell: t.Tell,
 		Ordered: findingOf(t.Linearizable, t.Reason),
 		Level:   func(name string) weaker.Finding { return findingOf(t.Isolation(name)) },
 	})

@@ -26,6 +26,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -256,11 +257,11 @@ func (c Command) judge(command *cobra.Command, path string, run *history.Run, ma
 			models[name] = model
 		}
 	}
-	if made != nil && made.Model == "bank" {
+	if made != nil && modeltable.Of(made.Model).Losses == modeltable.ComparedWithBalances {
 		if made.Bank == nil {
 			return checker.Result{}, fmt.Errorf("%s is a bank history without initial balances; give them with --initial, or give their sum with --total%s", path, firstTotal(run))
 		}
-		models["bank"] = checker.BankOf(checker.BankRules{
+		models[made.Model] = checker.BankOf(checker.BankRules{
 			Accounts: len(made.Accounts), Balances: made.Bank.Balances, Total: made.Bank.Total, Negative: made.Bank.NegativeBalances,
 		})
 	}

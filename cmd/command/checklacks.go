@@ -12,18 +12,18 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // unsampled are the optional operations that an examination may leave out, with the reasons.
 var unsampled = []struct {
-	workload string
-	kind     history.Kind
-	reason   string
+	kind   history.Kind
+	reason string
 }{
-	{"register", history.CompareAndSet, "the client has none"},
-	{"register", history.CreateIfAbsent, "the client declares none"},
-	{"register", history.Delete, "the client declares none"},
-	{"kv", kv.Compact, "the system reports no revisions"},
+	{history.CompareAndSet, "the client has none"},
+	{history.CreateIfAbsent, "the client declares none"},
+	{history.Delete, "the client declares none"},
+	{kv.Compact, "the system reports no revisions"},
 }
 
 // takeLacks removes the optional requests that the client declined from the look, and describes all that it lacks.
@@ -32,9 +32,11 @@ func takeLacks(look *harness.Look) (lacks []string) {
 	works := func(kind history.Kind) bool {
 		return slices.ContainsFunc(look.Operations, func(o history.Operation) bool { return o.Kind == kind && o.Outcome == history.OK })
 	}
+	row := workloadtable.Of(look.Workload)
 	for _, u := range unsampled {
-		if u.workload == look.Workload && look.Works() && !slices.Contains(kinds(look.Operations), u.kind) {
-			lacks = append(lacks, fmt.Sprintf("%s: %s (%s)", u.workload, u.kind, u.reason))
+		optional := u.kind == row.Removal || slices.Contains(row.Optional, u.kind)
+		if optional && look.Works() && !slices.Contains(kinds(look.Operations), u.kind) {
+			lacks = append(lacks, fmt.Sprintf("%s: %s (%s)", look.Workload, u.kind, u.reason))
 		}
 	}
 	told, created := map[any]bool{}, map[string]bool{}

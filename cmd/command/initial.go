@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 )
 
 // initialWindow is how many operations suggestInitial looks at.
@@ -24,7 +26,9 @@ type access struct {
 // suggestInitial returns a note if registers or counters seem to start at a value: reads return
 // it before any update of their key has completed, and before it is written.
 func suggestInitial(made *jepsen.Import) []string {
-	counter := strings.HasSuffix(made.Model, "counter")
+	imported, _ := checker.Named(made.Model)
+	model := modeltable.Of(imported.String())
+	counter := model.WorksOn(guarantee.Counters)
 	written, updated := map[access]time.Duration{}, map[string]time.Duration{} // the earliest invocation, and completion
 	type sighting struct {
 		access
@@ -37,7 +41,7 @@ func suggestInitial(made *jepsen.Import) []string {
 		if count > initialWindow {
 			break
 		}
-		reads, writes := accesses(o, made.Model)
+		reads, writes := accesses(o, model.Versioned)
 		for _, a := range reads {
 			sightings = append(sightings, sighting{a, o.Invoke, o.Complete})
 		}
@@ -74,11 +78,11 @@ func suggestInitial(made *jepsen.Import) []string {
 }
 
 // accesses returns what an operation on registers or counters read, and what it tried to write.
-func accesses(o *history.Operation, model string) (reads, writes []access) {
+func accesses(o *history.Operation, versioned bool) (reads, writes []access) {
 	ok, last := o.Outcome == history.OK, o.Output.Len()-1
 	switch {
 	case o.Outcome == history.Fail && o.Kind == history.CompareAndSet: // Other failed writes count, since they explain a dirty read.
-	case o.Kind == history.Read && ok && last >= 0 && (model != "versioned-register" || last == 1):
+	case o.Kind == history.Read && ok && last >= 0 && (!versioned || last == 1):
 		reads = []access{{o.Key, o.Output.At(last)}}
 	case o.Kind == history.Write, o.Kind == history.Increment:
 		writes = []access{{o.Key, o.Input.At(0)}}

@@ -11,11 +11,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // pages is the URL of the documentation, which an installed binary does not include.
@@ -103,7 +104,7 @@ func (c Command) listing(ctx context.Context, withTargets bool) (listing, error)
 	all := listing{Targets: []listedTarget{}, Faults: faults, Worlds: catalog.Worlds, Anomalies: catalog.Anomalies(), command: c.Name}
 	for _, workload := range c.workloads() {
 		all.Workloads = append(all.Workloads, catalog.WorkloadOf(workload.Name()))
-		if _, ok := workload.(*workloads.Transactions); ok {
+		if workloadtable.Of(workload.Name()).Model.Has(history.Transact) {
 			all.transactional = append(all.transactional, workload.Name())
 		}
 	}

@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"github.com/rashomon-io/rashomon/internal/record/requested"
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/record/requested"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -285,9 +287,9 @@ func (c Catalog) unsupported(ctx context.Context, trial harness.Trial, name stri
 	if target.File == "" && supported != nil {
 		lack = fmt.Errorf("%s does not support the %s workload (supported: %s)", target, name, strings.Join(supported, ", "))
 	}
-	switch {
-	case name == (workloads.Bank{}).Name() && slices.Contains(supported, "txn-bank"):
-		return fmt.Errorf("%w; for transfers in transactions use --workload txn-bank, or %w", lack, ErrUnsupportedWorkload)
+	switch row := workloadtable.Of(name); {
+	case row.Instead != nil && slices.Contains(supported, row.Instead.Name):
+		return fmt.Errorf("%w; for %s use --workload %s, or %w", lack, row.InsteadFor, row.Instead.Name, ErrUnsupportedWorkload)
 	case c.Program == "":
 		return fmt.Errorf("%w; %w", lack, ErrUnsupportedWorkload)
 	}

@@ -98,7 +98,7 @@ type scanner struct {
 
 var (
 	// predicate matches the functions that compare their argument with what they have.
-	predicate = regexp.MustCompile(`(?i)(^|\.)(is|isOf|has|serves|includes)$`)
+	predicate = regexp.MustCompile(`(^|\.)([iI]s|isOf|[hH]as|serves|[iI]ncludes)$`)
 	search    = regexp.MustCompile(`^(slices|strings)\.(Contains|Index|HasPrefix|HasSuffix)$`)
 )
 

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // A request is a line that a client's program reads.
@@ -78,14 +79,14 @@ type client struct {
 	opened  bool     // the program has said that it is, at this seat
 	closed  bool
 	timeout time.Duration // that requests state, if not that of their context
-	isKV    bool          // it serves one of kvWorkloads
+	isKV    bool          // it serves the operations of package kv
 }
 
 // Serves implements workloads.AnyClient.
 func (c *client) Serves(workload string) error {
 	if served := c.programs.workloads; len(served) > 0 && !slices.Contains(served, workload) {
 		return fmt.Errorf("the target file does not list %s under workloads (it lists %s)", workload, strings.Join(served, ", "))
-	} else if c.isKV = slices.Contains(kvWorkloads, workload); c.isKV && len(served) == 0 {
+	} else if c.isKV = workloadtable.Of(workload).OptIn; c.isKV && len(served) == 0 {
 		return fmt.Errorf("the target file does not list %s under workloads, which a client program needs for it", workload)
 	}
 	return nil

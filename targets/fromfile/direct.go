@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -38,8 +39,8 @@ func (d *direct) Serves(workload string) error {
 		return nil
 	}
 	samples := sampler.Samples(1)
-	if workload == "watch" { // its final reads
-		samples = append(samples, history.Operation{Kind: kv.Get})
+	if kind := workloadtable.Of(workload).FinalRead; kind != "" {
+		samples = append(samples, history.Operation{Kind: kind})
 	}
 	for _, o := range samples {
 		if !d.Implements(o.Kind) && !slices.Contains(optionalSteps, o.Kind) {

@@ -13,9 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
-// kvWorkloads must be listed under workloads, because programs that are older than they do not know them.
-var kvWorkloads = []string{"kv", "watch", "lease"}
-
 // requestFields are the optional fields of those workloads' inputs. A program gets only those that its file lists,
 // because one that overlooked a field would answer another request than the history records.
 var requestFields = map[string]kvop.Features{
@@ -37,7 +34,7 @@ func (f *file) validateRequestFields() error {
 	return nil
 }
 
-// kvRequest returns the request for an operation of kvWorkloads, or an error if the program may not know a field.
+// kvRequest returns the request for an operation of package kv, or an error if the program may not know a field.
 func (p *programs) kvRequest(o history.Operation) (request, error) {
 	r, err := kvop.ParseRequest(&o)
 	if err != nil {

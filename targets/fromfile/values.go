@@ -16,10 +16,11 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
 	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // payloadWorkloads are the workloads whose values a system only stores and returns.
-var payloadWorkloads = []string{"register", "set", "queue", "log"}
+var payloadWorkloads = workloadtable.Names(func(w *workloadtable.Workload) bool { return w.Payloads })
 
 // maxRunPayload is the largest payload that a run step can write. Linux limits one argument to
 // 128 KiB, and an argument may hold several payloads, in base64.
@@ -44,7 +45,7 @@ func (d *direct) UsePayloads(workload string, codec harness.ValueCodec) error {
 
 // UsePayloads implements harness.PayloadClient.
 func (r registerClient) UsePayloads(workload string, codec harness.ValueCodec) error {
-	if workload == "register" {
+	if workloadtable.Of(workload).HasRegisters() {
 		return errors.New("the built-in table has an integer column; add read and write steps on a table with a text column")
 	}
 	return r.tableClient.UsePayloads(workload, codec)

@@ -14,21 +14,17 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
-// RulesOf returns the rules for the built-in model of that name, or false if the account does not cover the model.
+// RulesOf returns the rules for a model, or false if its final reads cannot be compared with its updates.
 // Balances are those with which a bank starts.
-func RulesOf(model string, balances []int64) (account.Rules, bool) {
-	switch model {
-	case "register", "set", "counter", "queue", "log", "transactions", "kv", "watch":
-		return account.Rules{}, true
-	case "versioned-register":
-		return account.Rules{Versioned: true}, true
-	case "bank":
+func RulesOf(row *modeltable.Model, balances []int64) (account.Rules, bool) {
+	if row.Losses == modeltable.ComparedWithBalances {
 		return account.Rules{Balances: balances}, balances != nil
 	}
-	return account.Rules{}, false
+	return account.Rules{Versioned: row.Versioned}, row.Losses == modeltable.Compared
 }
 
 // partOperations is about how many operations of a packed history are unpacked at a time.

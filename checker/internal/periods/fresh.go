@@ -9,17 +9,16 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 )
 
-// freshOperations has, by model, the function that keeps what no update before a time can have affected.
-var freshOperations = map[string]func(all []history.Operation, begin time.Duration) []history.Operation{
-	"register":     onFreshKeys,
-	"queue":        onFreshKeys,
-	"lock":         onFreshKeys,
-	"unique-ids":   since,
-	"set":          onFreshElements,
-	"transactions": onFreshObjects,
-	"kv":           onFreshRanges,
+// freshOperations has the functions that keep what no update before a time can have affected.
+var freshOperations = map[modeltable.Fresh]func(all []history.Operation, begin time.Duration) []history.Operation{
+	modeltable.FreshOperations: since,
+	modeltable.FreshKeys:       onFreshKeys,
+	modeltable.FreshElements:   onFreshElements,
+	modeltable.FreshObjects:    onFreshObjects,
+	modeltable.FreshRanges:     onFreshRanges,
 }
 
 func since(all []history.Operation, begin time.Duration) []history.Operation {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 )
 
 // BeforeFaults returns the run up to its first fault, and whether it has one.
@@ -22,7 +23,8 @@ func BeforeFaults(run *history.Run) (part *history.Run, faulty bool) {
 // AfterRecovery returns what the run did to fresh keys from its healthy phase on. If there is no
 // such part, it returns the reason. The model must understand all operations.
 func AfterRecovery(run *history.Run, model string) (part *history.Run, missing string) {
-	fresh, begin := freshOperations[model], run.PhaseBegins(history.Healthy)
+	fresh := freshOperations[modeltable.Of(model).Fresh]
+	begin := run.PhaseBegins(history.Healthy)
 	switch {
 	case fresh == nil:
 		return nil, "this workload has no fresh keys"

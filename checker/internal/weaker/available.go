@@ -25,12 +25,12 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 	switch {
 	case j.Run.History.Untimed || j.Run.History.SessionsOnly:
 		return Finding{Undecided: untimed}
-	case j.Model == "lock" || j.Model == "mutex":
+	case j.Model.Has(history.Acquire):
 		return Finding{Inapplicable: "a lock that is not granted may be held"}
 	}
 	b := outageBound{run: j.Run, record: service.Of(j.Run).WithKinds(), bound: g}
 	claim := j.Policy.Available()
-	if _, load := driverrun.AsRequests(j.Run); j.Model == driverrun.Workload && !load.Pinned {
+	if _, load := driverrun.AsRequests(j.Run); j.Model.OnlyDrivers && !load.Pinned {
 		if !load.Quick {
 			return Finding{Unexercised: "outages are measured only by a client, or by a repeated load that takes at most 3 s"}
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
@@ -31,7 +32,7 @@ func (j *judge) Converges(ctx context.Context, g guarantee.Guarantee) Finding {
 		}
 		return f
 	}
-	if j.Model == "queue" {
+	if j.Model.Has(history.Dequeue) {
 		return Finding{Inapplicable: "a queue's replicas cannot be compared"}
 	}
 	report, f := j.finalReport(ctx, nil)

@@ -64,7 +64,7 @@ func (j *judge) withSessions(f Finding) Finding {
 func (j *judge) countStale(f *Finding, g guarantee.Guarantee) {
 	switch {
 	case g.Name == history.LinearizableWrites:
-		versioned := j.Model == "versioned-register"
+		versioned := j.Model.Versioned
 		f.count(xslices.Count(j.Run.History.Operations, func(o history.Operation) bool {
 			return j.changes(&o) && (j.Run.Manifest.Kinds.Of(o.Kind).Compares || versioned)
 		}), "no compare-and-set succeeded, and other writes are linearizable in any history")
@@ -78,7 +78,7 @@ func (j *judge) countStale(f *Finding, g guarantee.Guarantee) {
 // changes reports whether an operation is an acknowledged update. With versions, that includes one that keeps the value.
 func (j *judge) changes(o *history.Operation) bool {
 	meaning := j.Run.Manifest.Kinds.OfOperation(o)
-	return meaning.Changed(o) || j.Model == "versioned-register" && meaning.Updates && o.Outcome == history.OK
+	return meaning.Changed(o) || j.Model.Versioned && meaning.Updates && o.Outcome == history.OK
 }
 
 // readsBehind counts the reads that would break a staleness bound if they returned the first state of their keys.

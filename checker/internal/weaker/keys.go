@@ -96,7 +96,7 @@ func (j *judge) splitKeys() {
 			k.initial, k.numbers[o.Input.At(0)] = o, register.Nothing
 			continue
 		}
-		s, version, says := k.step(o, j.Model == "versioned-register")
+		s, version, says := k.step(o, j.Model.Versioned)
 		if !says {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 )
 
 // keyRegisters has the keys of a key-value store as registers.
@@ -62,7 +63,8 @@ func (j *judge) asRegisters(ctx context.Context) *keyRegisters {
 		}
 	}
 	t := j.Trial
-	t.Run, t.Model = &run, "register"
+	t.Run = &run
+	t.Model = modeltable.Register
 	keys := newJudge(t)
 	j.noSessions() // which sets apart
 	keys.noSessions, keys.apart, keys.ofKeyValues = j.noSessions, j.apart, true

@@ -22,7 +22,7 @@ const defaultTolerance = 50 * time.Millisecond
 func (j *judge) finalReport(ctx context.Context, visit func(*account.Update)) (*loss.Report, Finding) {
 	rules, covered := loss.RulesOf(j.Model, j.Balances)
 	if !covered {
-		return nil, Finding{Inapplicable: fmt.Sprintf("the reads of this %s workload do not show which updates they contain", j.Model)}
+		return nil, Finding{Inapplicable: fmt.Sprintf("the reads of this %s workload do not show which updates they contain", j.Model.Name)}
 	}
 	round, ok := loss.FinalRound(j.Run)
 	if !ok {

@@ -38,7 +38,7 @@ func (j *judge) sessions(ctx context.Context) {
 	if !j.ofKeyValues && (j.Policy.Has(history.LinearizableWrites) || j.Policy.Has(history.Linearizable)) {
 		order = sessions.RealTime
 	}
-	if j.Model == "versioned-register" {
+	if j.Model.Versioned {
 		order = sessions.Versions
 	}
 	var tested sessions.Guarantee
@@ -201,7 +201,7 @@ func (j *judge) stale(ctx context.Context, g guarantee.Guarantee) (f Finding) {
 		} else {
 			answer = stale.ByTime(share, steps, k.values(), int64(g.Time), j.Budget.MemoryBytes)
 		}
-		if j.Model == "versioned-register" && answer.Verdict != search.Invalid {
+		if j.Model.Versioned && answer.Verdict != search.Invalid {
 			j.staleByVersion(share, &f, g, k)
 		}
 		cancel()
@@ -260,7 +260,7 @@ func (j *judge) Sequential(ctx context.Context, g guarantee.Guarantee) (f Findin
 	if j.noSessions() != "" {
 		return Finding{Undecided: j.noSessions()}
 	}
-	if j.Model == "versioned-register" { // Each write reports a version, which can contradict the order.
+	if j.Model.Versioned { // Each write reports a version, which can contradict the order.
 		f = j.withObservers(f)
 	} else {
 		f = j.withSessions(f)
@@ -271,7 +271,7 @@ func (j *judge) Sequential(ctx context.Context, g guarantee.Guarantee) (f Findin
 	j.split()
 	h := sequential.History{Values: make([]int, len(j.keys))}
 	var of []int32
-	if j.Model == "versioned-register" {
+	if j.Model.Versioned {
 		h.Precedence = j.inSessionsAndVersions
 	}
 	for n, k := range j.keys {

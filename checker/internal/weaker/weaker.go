@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/account"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -30,8 +31,8 @@ import (
 type Trial struct {
 	Run    *history.Run
 	Policy policy.Policy
-	// Model is the name of the model that checked the history.
-	Model string
+	// Model is the row of the model that checked the history.
+	Model *modeltable.Model
 	// Balances are those with which a bank starts, if they are known.
 	Balances []int64
 	Budget   court.Budget
@@ -62,10 +63,10 @@ func Check(ctx context.Context, t Trial) []Finding {
 		if _, err := guarantee.Parse(g.Text); err != nil {
 			return Finding{Undecided: err.Error()}
 		}
-		if t.Model == driverrun.Workload && !g.WithoutClients {
+		if t.Model.OnlyDrivers && !g.WithoutClients {
 			return Finding{Unexercised: NeedsClient}
 		}
-		if refusal := g.Refusal(t.Model); refusal != "" {
+		if refusal := t.Model.Refusal(g.Rules); refusal != "" {
 			return Finding{Inapplicable: refusal}
 		}
 		f := guarantee.Check(ctx, j, g)
@@ -113,11 +114,11 @@ func newJudge(t Trial) *judge {
 	return j
 }
 
-func (j *judge) hasRegisters() bool { return j.Model == "register" || j.Model == "versioned-register" }
+func (j *judge) hasRegisters() bool { return j.Model.WorksOn(guarantee.Registers) }
 
-func (j *judge) hasCounters() bool { return j.Model == "counter" || j.Model == "pn-counter" }
+func (j *judge) hasCounters() bool { return j.Model.WorksOn(guarantee.Counters) }
 
-func (j *judge) hasKeyValues() bool { return j.Model == "kv" || j.Model == "watch" }
+func (j *judge) hasKeyValues() bool { return j.Model.WorksOn(guarantee.KeyValues) }
 
 // Linearizable returns the model's result.
 func (j *judge) Linearizable(context.Context, guarantee.Guarantee) Finding {

@@ -11,11 +11,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
@@ -93,7 +93,7 @@ func (s *Sample) Save(dir string) error {
 
 // sampleOperation returns the workload's write of a key, or its read if value is 0.
 func sampleOperation(workload string, key string, value int64) history.Operation {
-	switch isKV := workload == checker.KV.String(); {
+	switch isKV := workloadtable.Of(workload).Model.Has(kv.Put); {
 	case isKV && value == 0:
 		return kvop.Request{Step: kv.Step{Kind: kv.Get, Query: kv.Query{Key: "v"}}}.Operation(key + ".")
 	case isKV:

@@ -6,13 +6,18 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // MaxDeletes is the limit of harness.Trial.Deletes. More deletes than writes would find nothing to delete.
 const MaxDeletes = 50
 
-// Removals has the optional operation that deletes data, for each workload that has one.
-var Removals = map[string]history.Kind{"register": history.Delete, "set": history.Remove, "kv": kv.Delete}
+// DeletingWorkloads names the workloads that can delete data, for an error message.
+func DeletingWorkloads() string {
+	names := workloadtable.Names(func(w *workloadtable.Workload) bool { return w.Removal != "" })
+	return "the " + plural.And(names) + " workloads"
+}
 
 // A Deleter has the method of a workloads.RegisterDeleter, with or without CompareAndSet.
 type Deleter interface {
@@ -40,13 +45,14 @@ type remover interface {
 // Optional returns the optional operations that a client of the workload has, apart from those
 // that the target lacks.
 func Optional(client any, workload string, lacks []history.Kind) (kinds []history.Kind) {
-	if _, cannotSwap := OnlyReadsAndWrites(client); workload == "register" && !cannotSwap {
+	row := workloadtable.Of(workload)
+	if _, cannotSwap := OnlyReadsAndWrites(client); slices.Contains(row.Optional, history.CompareAndSet) && !cannotSwap {
 		kinds = append(kinds, history.CompareAndSet)
 	}
-	if workload == "register" && creates(client) {
+	if slices.Contains(row.Optional, history.CreateIfAbsent) && creates(client) {
 		kinds = append(kinds, history.CreateIfAbsent)
 	}
-	if kind, ok := Removals[workload]; ok && removes(client, kind) && !Inherited(client, workload) {
+	if kind := row.Removal; kind != "" && removes(client, kind) && !Inherited(client, workload) {
 		kinds = append(kinds, kind)
 	}
 	return slices.DeleteFunc(kinds, func(kind history.Kind) bool { return slices.Contains(lacks, kind) })
@@ -66,7 +72,7 @@ func creates(client any) bool {
 // Inherited reports whether the client has the method that deletes data in the workload only through an embedded value,
 // and so may not mean to offer it.
 func Inherited(client any, workload string) bool {
-	switch Removals[workload] {
+	switch workloadtable.Of(workload).Removal {
 	case history.Delete:
 		_, deletes := client.(Deleter)
 		return deletes && inherits(client, "Delete", "Read", "Write")
@@ -77,7 +83,7 @@ func Inherited(client any, workload string) bool {
 	return false
 }
 
-// removes reports whether the client has one of Removals. As in the workloads, its own methods
+// removes reports whether the client has a workload's Removal. As in the workloads, its own methods
 // take precedence over those of a workloads.AnyClient.
 func removes(client any, kind history.Kind) bool {
 	if _, typed := client.(ReadWriter); typed && kind == history.Delete {

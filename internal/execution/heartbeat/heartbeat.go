@@ -1,5 +1,5 @@
 // Package heartbeat says with which operations a workload can be observed at a steady pace. Package workloads provides
-// them and package harness issues them, so neither has to export anything for it.
+// them, and package harness issues them.
 package heartbeat
 
 import "github.com/rashomon-io/rashomon/harness/history"
@@ -21,8 +21,17 @@ type Plan struct {
 	Completed func(o *history.Operation, observed bool)
 }
 
-// For returns the plan for a trial of the workload, or nil if that has no harmless operations. It is also nil for a user's
-// workload, even one that embeds a built-in one, because its checks may expect only its own operations.
-//
-// Package workloads sets it when it is initialized.
-var For = func(workload any) *Plan { return nil }
+// A Source is a built-in workload whose row has a heartbeat, or a user's type that embeds one.
+type Source interface {
+	// HeartbeatPlan returns the plan for one trial of the outer workload. It returns nil if the settings leave no harmless
+	// operations, or if outer only embeds the receiver: its checks may then expect only its own operations.
+	HeartbeatPlan(outer any) *Plan
+}
+
+// For returns the plan for a trial of the workload, or nil if it has none.
+func For(workload any) *Plan {
+	if source, ok := workload.(Source); ok {
+		return source.HeartbeatPlan(workload)
+	}
+	return nil
+}

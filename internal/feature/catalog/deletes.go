@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // ErrInherited means that a client has a method that deletes, but may not mean to offer it. It is used only on request.
@@ -16,9 +17,9 @@ var ErrInherited = errors.New("the client only inherits its method from an embed
 
 // CanDelete is like harness.Serves, for the workload's optional delete or remove.
 func CanDelete(ctx context.Context, target harness.Target, workload harness.Workload) (lack error, known bool) {
-	kind, ok := capability.Removals[workload.Name()]
-	if !ok {
-		return fmt.Errorf("it applies to the register, set and kv workloads, not to %s", workload.Name()), true
+	kind := workloadtable.Of(workload.Name()).Removal
+	if kind == "" {
+		return fmt.Errorf("it applies to %s, not to %s", capability.DeletingWorkloads(), workload.Name()), true
 	}
 	lack, known = harness.Serves(ctx, target, optionalProbe{workload, kind, target.Lacks})
 	if lack != nil && !errors.Is(lack, ErrInherited) {

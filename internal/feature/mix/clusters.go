@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -111,5 +112,6 @@ func (m *Mix) drawAge(d *draw) (t spec.Trial, ahead int) {
 
 // agingWorkload returns the name of a workload of the hunt whose client can age a cluster, or "".
 func (m *Mix) agingWorkload() string {
-	return cmp.Or(xslices.Filter([]string{"register", "kv", "watch"}, m.serves)...)
+	able := workloadtable.Names(func(w *workloadtable.Workload) bool { return w.Hunt.Ages })
+	return cmp.Or(xslices.Filter(able, m.serves)...)
 }

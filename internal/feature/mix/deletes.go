@@ -7,8 +7,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -29,14 +31,15 @@ func (m *Mix) deletingWorkloads(ctx context.Context, c Config) (deleting []optio
 	if m.fixed.Deletes < 0 || c.Fixed.Engine == checker.Zones || c.Trial.Options.Engine == checker.Zones || c.KeepTrial && hasOwnMix(c.Trial.Workload) {
 		return nil
 	}
-	for _, w := range []option[harness.Workload]{{workloads.Register{}, 2}, {workloads.Set{}, 1}, {&workloads.KV{}, 1}} {
-		if !m.serves(w.value.Name()) {
+	for _, workload := range workloads.All() {
+		weight := placeOf(workload.Name()).Deletes
+		if weight == 0 || !m.serves(workload.Name()) {
 			continue
 		}
-		lack, _ := catalog.CanDelete(ctx, m.target, w.value)
+		lack, _ := catalog.CanDelete(ctx, m.target, workload)
 		inherited := errors.Is(lack, catalog.ErrInherited)
 		if lack == nil || inherited && max(m.fixed.Deletes, c.Trial.Deletes) > 0 {
-			deleting = append(deleting, option[string]{w.value.Name(), w.weight})
+			deleting = append(deleting, option[string]{workload.Name(), weight})
 		} else if inherited {
 			m.ignoresDeletes = true
 		}
@@ -63,8 +66,10 @@ func (m *Mix) deletesIn(workload string) bool {
 	return slices.ContainsFunc(m.deleting, func(w option[string]) bool { return workload == "" || w.value == workload })
 }
 
-// drawsDeletes reports whether the workload deletes only in the seeds that ask for it. The kv workload draws its own mix.
-func (m *Mix) drawsDeletes(workload string) bool { return workload != "kv" && m.deletesIn(workload) }
+// drawsDeletes reports whether the workload deletes only in the seeds that ask for it.
+func (m *Mix) drawsDeletes(workload string) bool {
+	return !workloadtable.Of(workload).AlwaysDeletes && m.deletesIn(workload)
+}
 
 // drawDeletes chooses the share of deletes. The first seed of each workload has some.
 func (m *Mix) drawDeletes(d *draw, p *plan) {
@@ -72,7 +77,8 @@ func (m *Mix) drawDeletes(d *draw, p *plan) {
 		return
 	}
 	p.Deletes = deal(d, "deletes in "+p.Workload, deleteShares)
-	if p.Deletes == 0 && p.Workload == "set" && m.policy(p.Workload).Needs(guarantee.Removes) {
+	hasElements := workloadtable.Of(p.Workload).Model.Has(history.Remove)
+	if p.Deletes == 0 && hasElements && m.policy(p.Workload).Needs(guarantee.Removes) {
 		p.Deletes = usualDeletes
 	}
 }

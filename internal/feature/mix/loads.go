@@ -3,7 +3,6 @@ package mix
 import (
 	"cmp"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -32,9 +31,6 @@ var (
 	intervals      = []option[time.Duration]{{150 * ms, 1}, {300 * ms, 2}, {600 * ms, 3}, {1200 * ms, 2}}
 	// Real nodes take seconds to start and to elect a leader.
 	realIntervals = []option[time.Duration]{{600 * ms, 1}, {1200 * ms, 2}, {2400 * ms, 2}}
-
-	// manyClientWorkloads are those whose checkers stay fast with many concurrent operations.
-	manyClientWorkloads = []string{"register", "set", "queue", "unique-ids", "list-append", "kv", "watch", "lease"}
 )
 
 const (
@@ -69,7 +65,7 @@ func (l load) clients(workload string, nodes int) int {
 	switch {
 	case l.clientsPerNode == 1 && nodes > 0: // one for each node, or its answers would never be checked
 		return max(2, nodes)
-	case l.clientsPerNode > 1 && slices.Contains(manyClientWorkloads, workload):
+	case l.clientsPerNode > 1 && placeOf(workload).ManyClients:
 		return l.clientsPerNode * max(nodes, 3)
 	}
 	return 0

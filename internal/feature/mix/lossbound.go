@@ -24,8 +24,8 @@ func (m *Mix) drawLossBound(d *draw) (p plan, ok bool) {
 	if p.Age == 0 {
 		p.Trial = p.Or(spec.Trial{Settings: m.drawSettings(d)})
 	}
-	if slices.Contains(bounded, "set") { // in which no later write hides a lost one
-		p.Workload = "set"
+	if i := slices.IndexFunc(bounded, func(name string) bool { return placeOf(name).KeepsLosses }); i >= 0 {
+		p.Workload = bounded[i]
 	} else {
 		p.Workload = bounded[d.random.IntN(len(bounded))]
 	}

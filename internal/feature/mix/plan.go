@@ -7,8 +7,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // A plan is a drawn trial. Its Nemesis is printed from its faults, unless that is fixed.
@@ -54,7 +54,7 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 	p.Timeout = cmp.Or(fixed.Timeout, s.prefer.timeout, p.Timeout)
 	chosen = chosen.prefer(s.prefer, m.virtual)
 	p.Trial = p.Or(spec.Trial{Duration: chosen.duration, Rate: chosen.rate})
-	if hasClients := p.Workload != driverrun.Workload && p.Workload != driverrun.NoLoad; hasClients && (m.freeServer || s.prefer.clientsPerNode > 0) {
+	if workloadtable.Of(p.Workload).HasClients() && (m.freeServer || s.prefer.clientsPerNode > 0) {
 		p.Concurrency = cmp.Or(p.Concurrency, chosen.clients(p.Workload, cmp.Or(p.Nodes, s.nodes)))
 	}
 	tempo := 1.0

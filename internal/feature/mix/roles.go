@@ -1,6 +1,7 @@
 package mix
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -42,8 +44,14 @@ func outlastingLeases(random *rand.Rand, stall fault) fault {
 	return stall
 }
 
-// repeatableUpdates are the workloads in which an update that is applied twice shows, best first.
-var repeatableUpdates = []option[string]{{"counter", 4}, {"list-append", 4}, {"queue", 3}, {"log", 3}, {"register", 2}, {"kv", 2}, {"set", 1}, {"lock", 1}}
+// repeatableUpdates returns the workloads in which an update that is applied twice shows, best first.
+func repeatableUpdates() []option[string] {
+	options := xslices.FilterMap(workloadtable.All, func(w *workloadtable.Workload) (option[string], bool) {
+		return option[string]{w.Name, w.Hunt.Duplicates}, w.Hunt.Duplicates > 0
+	})
+	slices.SortStableFunc(options, func(a, b option[string]) int { return cmp.Compare(b.weight, a.weight) })
+	return options
+}
 
 // roleWords returns the words that rolePatterns need. The nemesis gives each role its turn.
 func roleWords(target harness.Target) []option[string] {
@@ -71,7 +79,7 @@ func (s *schedule) lostReplies() {
 	if f.family == "" {
 		return
 	}
-	workloads := xslices.Filter(repeatableUpdates, func(w option[string]) bool { return s.serves(w.value) })
+	workloads := xslices.Filter(repeatableUpdates(), func(w option[string]) bool { return s.serves(w.value) })
 	s.prefer = preference{workload: choose(s.random, workloads), leastRate: 50, noAdditions: true, timeout: veryPatient}
 	length, gap := span{100 * ms, 3000 * ms}, span{300 * ms, 1500 * ms}
 	if f.mode == "reset" {

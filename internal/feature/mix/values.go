@@ -95,8 +95,7 @@ func (m *Mix) failsWithIntegers(t spec.Trial, result checker.Result) bool {
 
 // drawValueSize may give a trial a value size. It lowers the rate to make room for it, unless that is fixed.
 func (m *Mix) drawValueSize(d *draw, t *spec.Trial) {
-	readsEverything := t.Workload == "set" || t.Workload == "log" // so their traffic would grow with the square of the volume
-	if m.values == nil || readsEverything || t.Rate <= 0 || t.Age > 0 || t.ValueSize > 0 {
+	if m.values == nil || placeOf(t.Workload).ReadsEverything || t.Rate <= 0 || t.Age > 0 || t.ValueSize > 0 {
 		return
 	}
 	size := deal(d, "value size", valueSizes)

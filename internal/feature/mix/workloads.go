@@ -1,51 +1,54 @@
 package mix
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// workloadNames are the names of the built-in workloads that seeds choose from, best first.
-var workloadNames = xslices.Map(workloadWeights, func(w option[string]) string { return w.value })
+// workloadNames are the names of the built-in workloads, best first.
+var workloadNames = func() []string {
+	ranked := slices.SortedStableFunc(slices.Values(workloadtable.All), func(a, b *workloadtable.Workload) int {
+		return cmp.Compare(a.Hunt.Rank, b.Hunt.Rank)
+	})
+	return xslices.Map(ranked, func(w *workloadtable.Workload) string { return w.Name })
+}()
 
-// workloadWeights favor the workloads whose checkers detect the most.
-var workloadWeights = []option[string]{
-	{"register", 36}, {"set", 18}, {"atomic-commit", 40}, {"list-append", 22},
-	{"log", 4}, {"queue", 3}, {"counter", 3}, {"lock", 2}, {"unique-ids", 2}, {"bank", 2},
-	{"rw-register", 1}, {"txn-bank", 1}, {"write-skew", 1}, {"long-fork", 1}, {"monotonic", 1}, {"txn-lock", 1},
-	{"kv", 20}, {"watch", 24}, {"lease", 6},
-}
-
-const customWorkloadWeight = 20
+// placeOf returns the place of a workload in hunts.
+func placeOf(workload string) workloadtable.Hunt { return workloadtable.Of(workload).Hunt }
 
 // servedWorkloads returns the workloads that the target's client implements and the trial's flags allow.
 func servedWorkloads(ctx context.Context, c Config) (served []option[string]) {
-	failFast, valueSize := c.Fixed.FailFast || c.Trial.FailFast, max(c.Fixed.ValueSize, c.Trial.ValueSize)
 	for _, workload := range c.Workloads {
-		name, weight := workload.Name(), customWorkloadWeight
-		if i := slices.Index(workloadNames, name); i >= 0 {
-			weight = workloadWeights[i].weight
-		} else if _, err := workloads.ByName(name); err == nil {
-			continue
+		if weight := placeOf(workload.Name()).Weight; weight > 0 && c.canRun(ctx, workload) {
+			served = append(served, option[string]{workload.Name(), weight})
 		}
-		if lack, known := harness.Serves(ctx, c.Trial.Target, workload); lack != nil || !known ||
-			max(c.Fixed.Deletes, c.Trial.Deletes) > 0 && !deletesOnRequest(ctx, c.Trial.Target, workload) ||
-			failFast && harness.CanFailFast(workload) != nil ||
-			harness.CheckValueSize(ctx, c.Trial.Target, workload, valueSize) != nil {
-			continue
-		}
-		served = append(served, option[string]{name, weight})
 	}
 	if len(served) == 0 && len(c.Workloads) > 0 && c.Trial.Workload != nil {
 		return []option[string]{{c.Trial.Workload.Name(), 1}} // a client may need a cluster to say what it supports
 	}
 	return served
+}
+
+// canRun reports whether the target's client is known to implement a workload, with the settings that all seeds have.
+func (c Config) canRun(ctx context.Context, workload harness.Workload) bool {
+	target := c.Trial.Target
+	if lack, known := harness.Serves(ctx, target, workload); lack != nil || !known {
+		return false
+	}
+	if deletes := max(c.Fixed.Deletes, c.Trial.Deletes); deletes > 0 && !deletesOnRequest(ctx, target, workload) {
+		return false
+	}
+	if failFast := c.Fixed.FailFast || c.Trial.FailFast; failFast && harness.CanFailFast(workload) != nil {
+		return false
+	}
+	return harness.CheckValueSize(ctx, target, workload, max(c.Fixed.ValueSize, c.Trial.ValueSize)) == nil
 }
 
 // serves reports whether seeds may run the workload.

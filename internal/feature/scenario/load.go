@@ -8,13 +8,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 const (
@@ -72,7 +72,7 @@ func (l *load) read(random *rand.Rand, key string) (history.Operation, bool) {
 	return history.Operation{Kind: history.Read, Key: key}, l.hasRegisters()
 }
 
-func (l *load) hasRegisters() bool { return l.Name() == checker.Register.String() }
+func (l *load) hasRegisters() bool { return workloadtable.Of(l.Name()).HasRegisters() }
 
 func ownKey(worker harness.Worker) string { return fmt.Sprint(driverrun.OwnKey, ".", worker.Index) }
 

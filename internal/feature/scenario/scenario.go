@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -62,7 +63,7 @@ func Apply(trial harness.Trial, c Config) (harness.Trial, error) {
 	defaults.Nemesis, defaults.Duration = driverrun.ScenarioNemesis, max(defaults.Duration-defaultLimit, time.Second)
 	if !c.Beside && !c.Driven {
 		defaults.Recovery, defaults.Rate = briefRecovery, -1
-		if defaults.Workload == driverrun.Workload {
+		if workloadtable.Of(defaults.Workload).Load == workloadtable.ByDrivers {
 			defaults.Quiet = time.Millisecond
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 const (
@@ -262,7 +263,7 @@ func (r *Run) Write(node, key string, value int64) error {
 }
 
 func (s *step) register(node string, o history.Operation) (history.Value, error) {
-	if load := s.scenario.load; load.Name() == driverrun.Workload {
+	if load := s.scenario.load; workloadtable.Of(load.Name()).Load == workloadtable.ByDrivers {
 		s.refuse(errors.New("it needs a System.Dial whose client has Read and Write"))
 	} else if !load.hasRegisters() {
 		s.refuse(fmt.Errorf("it needs the register workload, but the system has the %s workload", load.Name()))

@@ -7,18 +7,16 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
-
-// BuiltInWorkloads are the names of workloads.All, for the layers below that package.
-var BuiltInWorkloads = []string{
-	"register", "set", "counter", "queue", "lock", "bank", "unique-ids", "log", "atomic-commit",
-	"list-append", "rw-register", "long-fork", "write-skew", "txn-lock", "monotonic", "txn-bank", "kv", "watch", "lease",
-}
 
 // Validate is like history.Claim.Validate, but also refuses a claim for a workload that is neither
 // built in nor one of the custom ones.
 func Validate(claim history.Claim, custom ...string) error {
-	known := slices.Concat(BuiltInWorkloads, custom)
+	known := slices.Clone(custom)
+	for _, row := range workloadtable.All {
+		known = append(known, row.Name)
+	}
 	slices.Sort(known)
 	for _, name := range slices.Sorted(maps.Keys(claim.Workloads)) {
 		if !slices.Contains(known, name) {

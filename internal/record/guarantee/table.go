@@ -107,29 +107,42 @@ const (
 	LongHolds
 )
 
-// Workloads are the models, by name, to which a guarantee applies. The zero value has all.
+// Data is a set of the sorts of data that histories can be about. Package modeltable says which a model has.
+type Data uint
+
+// The sorts of data that guarantees distinguish.
+const (
+	Registers Data = 1 << iota
+	Sets
+	Counters
+	KeyValues
+	Transactions
+	LeasedLocks
+	// Accounted is any data whose reads show which updates they contain.
+	Accounted
+)
+
+// Workloads are those to which a guarantee applies. The zero value has all.
 type Workloads struct {
-	models []string
+	// data has the sorts of which a workload must have one.
+	data Data
 	// refusal says why another model will not do. It may contain that model's name as {model}.
 	refusal string
 }
 
 var (
-	registers = Workloads{[]string{"register", "versioned-register"}, "the check needs a register workload, not a {model} workload"}
-	sets      = Workloads{[]string{"set", "g-set"}, "the check needs a set workload"}
-	locks     = Workloads{[]string{"lock"}, "the check needs the lock workload"}
-	counters  = Workloads{[]string{"counter", "pn-counter"}, "the check needs a counter workload"}
+	registers = Workloads{Registers, "the check needs a register workload, not a {model} workload"}
+	sets      = Workloads{Sets, "the check needs a set workload"}
+	locks     = Workloads{LeasedLocks, "the check needs the lock workload"}
+	counters  = Workloads{Counters, "the check needs a counter workload"}
 	readable  = Workloads{
-		slices.Concat(registers.models, sets.models, counters.models, []string{"kv", "watch"}),
+		Registers | Sets | Counters | KeyValues,
 		"the check needs a register, set, counter or kv workload, not a {model} workload",
 	}
-	transactions = Workloads{[]string{"transactions", "bank"}, "the check needs a transactional workload"}
-	ordered      = Workloads{slices.Concat(registers.models, transactions.models), "the check needs a register or transactional workload"}
-	accounted    = Workloads{
-		slices.Concat(registers.models, transactions.models, []string{"set", "counter", "queue", "log", "kv", "watch"}),
-		"the reads of this {model} workload do not show which updates they contain",
-	}
-	replicated = Workloads{slices.Concat(accounted.models, []string{"g-set", "pn-counter"}), accounted.refusal}
+	transactions = Workloads{Transactions, "the check needs a transactional workload"}
+	ordered      = Workloads{Registers | Transactions, "the check needs a register or transactional workload"}
+	accounted    = Workloads{Accounted, "the reads of this {model} workload do not show which updates they contain"}
+	replicated   = Workloads{Accounted | Sets | Counters, accounted.refusal}
 )
 
 // Checks has the functions that decide guarantees. Each returns what a run showed of one, as an F.
@@ -256,9 +269,9 @@ type Guarantee struct {
 // IsLevel reports whether the guarantee is an isolation level.
 func (r Rules) IsLevel() bool { return r.Allows == Unrefuted }
 
-// Refusal returns why the histories of the named model cannot show the guarantee, or "" if they can.
-func (r Rules) Refusal(model string) string {
-	if r.Workloads.models == nil || slices.Contains(r.Workloads.models, model) {
+// Refusal returns why the histories of a model with such data cannot show the guarantee, or "" if they can.
+func (r Rules) Refusal(model string, data Data) string {
+	if r.Workloads.data == 0 || r.Workloads.data&data != 0 {
 		return ""
 	}
 	return strings.ReplaceAll(r.Workloads.refusal, "{model}", model)

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
@@ -24,16 +25,13 @@ type data struct {
 	noFailover   bool
 }
 
-var accountedModels = []string{
-	"register", "versioned-register", "set", "g-set", "counter", "pn-counter", "queue", "total-queue", "log", "transactions", "kv", "watch",
-}
-
 func newData(run *history.Run, result checker.Result) *data {
 	d := &data{writers: map[*account.Object]map[int64]*account.Update{}, final: run.PhaseBegins(history.Final), noFailover: run.Manifest.NoFailover}
-	if !slices.Contains(accountedModels, result.Model) {
+	model := modeltable.Of(result.Model)
+	if !model.ShowsUpdates() {
 		return d
 	}
-	all := account.New(account.Rules{Versioned: result.Model == checker.VersionedRegister.String()})
+	all := account.New(account.Rules{Versioned: model.Versioned})
 	for i := range run.History.Operations {
 		o := &run.History.Operations[i]
 		all.Add(o.Process%max(run.Manifest.Concurrency, 1), o)

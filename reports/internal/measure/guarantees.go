@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 )
 
 // The budget for checking one guarantee in one run.
@@ -42,21 +43,19 @@ var supersedes = map[string][]string{
 	history.ReadCommitted:             {history.ReadUncommitted},
 }
 
-// linearizableModels accept only linearizable histories.
-var linearizableModels = []string{"register", "versioned-register", "set", "counter", "queue", "kv"}
-
 // Held returns the guarantees that a run is proven to have kept. Its history must not be packed.
 func Held(run *history.Run, result checker.Result) (held []string) {
+	model := modeltable.Of(result.Model)
 	switch {
 	case result.Vacuous != "":
 		return nil
 	case result.Transactions != nil:
 		held = slices.Clone(result.Transactions.Held)
-	case result.Verdict == checker.Valid && slices.Contains(linearizableModels, result.Model):
+	case result.Verdict == checker.Valid && model.Linearizable:
 		held = append([]string{history.Linearizable}, ladder...)
 	case result.Verdict == checker.Valid:
 		held = []string{"the " + result.Model + " model"}
-	case len(run.History.Operations) > 0 && result.KeysUnknown == 0 && slices.Contains(accountedModels, result.Model):
+	case len(run.History.Operations) > 0 && result.KeysUnknown == 0 && model.ShowsUpdates():
 		held = xslices.Filter(ladder, func(name string) bool { return holds(*run, result, name) })
 	}
 	for _, claimed := range result.Guarantees {

@@ -9,7 +9,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/statistics"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 )
 
 // countRows are what the result counts beside the figures, if there is anything to count.
@@ -26,11 +28,11 @@ func countRows(r checker.Result) (rows [][]string) {
 	if q := r.Queue; q != nil {
 		add("queue: acknowledged / dequeued", slashed(q.Acknowledged, q.Dequeued))
 		add("queue: duplicated / unexpected", slashed(q.Duplicated, q.Unexpected))
-		if !isOf(r, checker.AtLeastOnceQueue) {
+		if !modeltable.Of(r.Model).Unordered {
 			add("queue: out of order / not empty", slashed(q.OutOfOrder, q.NotEmpty))
 		}
 	}
-	if l := r.Lock; l != nil && isOf(r, checker.Mutex) {
+	if l := r.Lock; l != nil && lacksFencing(modeltable.Of(r.Model)) {
 		add("lock: acquired", slashed(l.Holds))
 	} else if l != nil {
 		add("lock: acquired / held twice", slashed(l.Holds, l.HeldTwice))
@@ -53,7 +55,7 @@ func countRows(r checker.Result) (rows [][]string) {
 	if i := r.IDs; i != nil {
 		add("ids: issued / duplicated", slashed(i.Acknowledged, i.Duplicated))
 	}
-	if l := r.Log; l != nil && isOf(r, checker.Kafka) {
+	if l := r.Log; l != nil && modeltable.Of(r.Model).Has(history.Poll) {
 		add("messages: acknowledged / recovered", slashed(l.Acknowledged, l.Recovered))
 		add("messages: lost / duplicated / unexpected", slashed(l.Lost, l.Twice, l.Unexpected))
 		add("offsets: reused / out of order / skipped", slashed(l.Reused, l.WentBack, l.Gaps))
@@ -92,4 +94,9 @@ func membersChanged(changes []statistics.MemberChange) string {
 func slashed(counts ...int) string {
 	texts := xslices.Map(counts, Count)
 	return strings.Join(texts, " / ")
+}
+
+// lacksFencing reports whether a model has locks, but no operation that uses what they protect.
+func lacksFencing(model *modeltable.Model) bool {
+	return model.Has(history.Acquire) && !model.Has(history.Use)
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 )
 
 // A figure is one line of every summary, in text and in HTML.
@@ -107,7 +107,7 @@ var figures = []figure{
 		return tally(e.Result.Statistics.Faults)
 	}},
 	{"checked", func(e Cleaned) string {
-		if e.Result.Model == driverrun.Workload {
+		if modeltable.Of(e.Result.Model).OnlyDrivers {
 			return "by the drivers"
 		}
 		return fmt.Sprintf("%s with %s in %s", judgedKeys(e.Result.Keys, e.Result.Decisions), engines(e.Result), Duration(e.Result.Took))
@@ -162,21 +162,17 @@ func newLeader(changes []statistics.LeaderChange) string {
 // CountsStaleReads says whether the checker counts them in the result's model. What
 // it does not count is 0 in a result, and unmeasured in a report.
 func CountsStaleReads(result checker.Result) bool {
-	return isOf(result, checker.Register, checker.VersionedRegister, checker.Set, checker.Log, checker.Counter, checker.Bank(0, 0))
+	return modeltable.Of(result.Model).Counted(modeltable.StaleReads)
 }
 
 // CountsLostCommits is the same of lost commits: balances, say, do not tell them.
 func CountsLostCommits(result checker.Result) bool {
-	return isOf(result, checker.Register, checker.Set, checker.Log, checker.Counter, checker.Queue, checker.AtLeastOnceQueue, checker.EventualSet, checker.Kafka)
+	return modeltable.Of(result.Model).Counted(modeltable.LostCommits)
 }
 
 // CountsSides is the same of both on either side of a partition.
 func CountsSides(result checker.Result) bool {
-	return isOf(result, checker.Register, checker.Set, checker.Log)
-}
-
-func isOf(result checker.Result, models ...checker.Model) bool {
-	return slices.ContainsFunc(models, func(m checker.Model) bool { return m.String() == result.Model })
+	return modeltable.Of(result.Model).Counted(modeltable.BySide)
 }
 
 func sideFigure(result checker.Result, side statistics.Service, wrong counts.Sides) string {
@@ -260,7 +256,7 @@ func defaultPromise(result checker.Result) string {
 
 // modelPromise is what the result's model checks instead of linearizability, or "".
 func modelPromise(result checker.Result) string {
-	if result.Model == driverrun.Workload {
+	if modeltable.Of(result.Model).OnlyDrivers {
 		return "that the drivers' own checks pass"
 	}
 	model, _ := checker.Named(result.Model)
@@ -384,7 +380,7 @@ func Decisions(result checker.Result) string {
 	for i, decision := range result.Decisions {
 		parts = append(parts, fmt.Sprintf("%s with %s (%s)", judgedKeys(len(decision.Keys), result.Decisions[i:i+1]), decision.Engine, decision.Why))
 	}
-	if result.Model == driverrun.Workload {
+	if modeltable.Of(result.Model).OnlyDrivers {
 		return "Only the drivers' own checks were applied."
 	} else if len(parts) == 0 {
 		return "No keys were checked."

@@ -3,7 +3,6 @@ package spectest
 import (
 	"context"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -57,7 +55,9 @@ func TestInvalidClaimsOfOtherWorkloadsAreRefused(t *testing.T) {
 }
 
 func TestEveryWorkloadCanHaveAClaim(t *testing.T) {
-	if names := xslices.Map(workloads.All(), harness.Workload.Name); !slices.Equal(names, claims.BuiltInWorkloads) {
-		t.Errorf("claims.BuiltInWorkloads should be %q", names)
+	for _, workload := range workloads.All() {
+		if err := claims.Validate(history.Claim{Workloads: map[string]history.WorkloadClaim{workload.Name(): {}}}); err != nil {
+			t.Error(err)
+		}
 	}
 }
