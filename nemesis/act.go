@@ -53,9 +53,9 @@ func (p *player) act(ctx context.Context, f fault, do action, then func(took tim
 		bound := actionBound
 		if f.family.On == history.OnMembers {
 			bound = forever // each change has the membership timeout
-		} else if f.family == &stop {
+		} else if f.family.row().Graceful {
 			bound += runpolicy.MaxGracePeriod
-		} else if f.family.does().Recreates { // which runs an init command, or waits for a container engine
+		} else if f.family.row().Recreates { // which runs an init command, or waits for a container engine
 			bound += cluster.InitTimeout
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), bound)

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // aim chooses the victims of a fault, or returns why there are none.
@@ -18,7 +19,7 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 	if err := p.beginRoll(*f); err != nil {
 		return err
 	}
-	if f.family.does().Empties && p.isCatchingUp() {
+	if f.family.row().Empties && p.isCatchingUp() {
 		return errCatchingUp
 	}
 	order := p.present(f.order)
@@ -49,7 +50,7 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 		order = f.shape.place(f.leader, order)
 	case f.shape.writer:
 		order = slices.Insert(without(order, []cluster.Node{f.sighting.node}), 0, f.sighting.node)
-	case f.family == &upgrade && len(f.order) > 0:
+	case f.family.row().ChangesVersion && len(f.order) > 0:
 		due, err := p.stage.Versions.Due(p.topology.Tested(order))
 		if err != nil {
 			return err
@@ -58,7 +59,7 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 	case f.shape.members != nil && f.moment == noMoment: // rooms: who leads decides what they do to a system
 		f.leader = p.leaderNow(ctx)
 	}
-	if f.shape.atSite && f.family == &eio && !f.sighting.stopped.site.Kind.IsFile() {
+	if f.shape.atSite && f.shape.Name == sites.FailedCall && !f.sighting.stopped.site.Kind.IsFile() {
 		return fmt.Errorf("only a call on a file can fail, and %s was %s", f.sighting.node, f.sighting.line)
 	}
 	f.hit = f.scope.choose(f.shape, order)
@@ -67,7 +68,7 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 	}
 	f.victimRole = p.topology.RoleOf(f.hit.Nodes)
 	f.classify(cmp.Or(f.leader, f.found))
-	if f.family == &transfer {
+	if f.family.row().MovesLeader {
 		if err := p.aimTransfer(ctx, f); err != nil {
 			return err
 		}
@@ -122,7 +123,7 @@ func (p *player) suffers(node cluster.Node, f fault) string {
 	for _, other := range p.others(0) {
 		switch {
 		case !slices.Contains(other.hit.Nodes, node):
-		case other.family == &stop:
+		case other.family.row().Graceful:
 			return "is being stopped"
 		case other.processes != "":
 			return "already has a fault on its process " + other.processes
@@ -140,7 +141,7 @@ func (p *player) free(f fault) (free []cluster.Node, err error) {
 	for _, node := range f.hit.Nodes {
 		state, suffers := p.stage.Cluster.State(node), p.suffers(node, f)
 		switch {
-		case state == cluster.Paused && f.ordered && f.family.does().Halts && f.family.Ends && f.processes == "":
+		case state == cluster.Paused && f.ordered && f.family.row().Crashes() && f.processes == "":
 			free = append(free, node)
 		case state != cluster.Running:
 			states = append(states, describeState(node, state))

@@ -6,26 +6,22 @@ import (
 	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // What disks forget while their nodes are down. It stays so: a node may rightly refuse to
 // start, and a system may lose what a majority has forgotten.
 var (
-	bitFlip  = atRest(history.FamilyBitFlip, "flip one bit in a file", cluster.Flipped)
-	truncate = atRest(history.FamilyTruncate, "truncate a file", cluster.Truncated)
-	rollback = atRest(history.FamilyRollback, "restore old data files", cluster.RolledBack)
+	bitFlip  = atRest(family.BitFlip, "flip one bit in a file", cluster.Flipped)
+	truncate = atRest(family.Truncate, "truncate a file", cluster.Truncated)
+	rollback = atRest(family.Rollback, "restore old data files", cluster.RolledBack)
 )
 
-func atRest(known history.Family, what string, harm cluster.Harm) Family {
-	return Family{
-		Family: known,
-		Doc:    what + " while a node is down; the damage is permanent, so name a minority, as in " + known.Name + ":n1,n2",
+func atRest(row *family.Row, what string, harm cluster.Harm) Family {
+	return implement(row, Family{
+		Doc:    what + " while a node is down; the damage is permanent, so name a minority, as in " + row.Name + ":n1,n2",
 		action: what + " on",
-		Needs:  []cluster.Fault{cluster.KillFault, cluster.DiskFault},
 		Shapes: minorities,
-		ByName: true,
-		files:  harm != cluster.RolledBack,
 		Inject: func(ctx context.Context, hit Hit) (string, error) {
 			if hit.Mode != "" {
 				return harmSome(ctx, hit, harm.In(hit.Mode))
@@ -33,7 +29,7 @@ func atRest(known history.Family, what string, harm cluster.Harm) Family {
 			return harmSome(ctx, hit, harm)
 		},
 		Heal: restart,
-	}
+	})
 }
 
 // harmSome is harmDead, but is done if one victim was harmed: that stays, and excuses it. Others may have
@@ -55,7 +51,7 @@ func harmSome(ctx context.Context, hit Hit, harm cluster.Harm) (note string, err
 
 // save keeps copies of all disks if one of the faults is to bring them back.
 func save(ctx context.Context, c cluster.Cluster, faults []fault) error {
-	if !slices.ContainsFunc(faults, func(f fault) bool { return f.family == &rollback }) {
+	if !slices.ContainsFunc(faults, func(f fault) bool { return f.family.row().NeedsSavedDisks }) {
 		return nil
 	}
 	return harmLiving(ctx, Hit{Cluster: c, Nodes: c.Nodes()}, cluster.Saved)

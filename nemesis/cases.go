@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // A caseCard is one case of a schedule, before it has its times and victims.
@@ -28,6 +29,9 @@ var (
 	followerShapes = []string{"follower", "one", "majority-minority"}
 )
 
+// decidingFamilies are those whose cases come first.
+var decidingFamilies = family.Names(func(row *family.Row) bool { return len(row.DecidingCases) > 0 })
+
 // Cases returns the length of each long fault that the word "cases" puts at the start of the schedule, in a cluster of
 // this size. A trial's Duration must leave room for those and their rests. Without that word, the result is empty.
 func (s Schedule) Cases(nodes int) []time.Duration {
@@ -43,8 +47,8 @@ func (s Schedule) holdOf(c caseCard) time.Duration { return cmp.Or(c.length, s.c
 // killed, and the leader under each other family that takes nodes away. It uses only the schedule's own faults.
 // If those are all clock faults, its one case is a wrong clock.
 func (s Schedule) caseCards(nodes []cluster.Node) (round []caseCard) {
-	for _, family := range xslices.Distinct(append([]string{partition.Name, kill.Name}, s.families()...)) {
-		cards := s.disruptions(family, nodes)
+	for _, name := range xslices.Distinct(slices.Concat(decidingFamilies, s.families())) {
+		cards := s.disruptions(name, nodes)
 		if len(cards) == 0 {
 			continue
 		}
@@ -59,7 +63,7 @@ func (s Schedule) caseCards(nodes []cluster.Node) (round []caseCard) {
 			}
 		}
 	}
-	if len(s.picks) == 1 && s.picks[0].family == &clock && !s.picks[0].independent() {
+	if len(s.picks) == 1 && s.picks[0].family.row().BoundedSkew && !s.picks[0].independent() {
 		only := s.picks[0]
 		return []caseCard{{card: card{only.injection, only.shapes[0], only.modes}, part: cases.Clock}}
 	}
@@ -76,8 +80,8 @@ func (s Schedule) roleCases(nodes []cluster.Node, layout *roleLayout) (round []c
 		return nil
 	}
 	var follower []caseCard
-	for _, family := range []string{partition.Name, kill.Name} {
-		all := xslices.Filter(s.disruptions(family, nodes), func(c card) bool { return c.selector == selector{} })
+	for _, name := range decidingFamilies {
+		all := xslices.Filter(s.disruptions(name, nodes), func(c card) bool { return c.selector == selector{} })
 		for _, g := range layout.Groups(nodes) {
 			cards := xslices.FilterMap(all, func(c card) (card, bool) {
 				if c.scope = (scope{nodes: g.Nodes}); c.family.Cuts {
@@ -90,7 +94,7 @@ func (s Schedule) roleCases(nodes []cluster.Node, layout *roleLayout) (round []c
 				continue
 			}
 			round = append(round, aimedAt(cases.Leader, cards, []string{"leader", "one"})...)
-			if follower == nil && family == partition.Name {
+			if follower == nil && slices.Contains(family.Named(name).DecidingCases, cases.Follower) {
 				follower = aimedAt(cases.Follower, cards, []string{"follower", "one"})
 			}
 		}

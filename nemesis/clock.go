@@ -10,17 +10,16 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // clock lies to nodes about the time of day, as a bad NTP server, a virtual
 // machine that was suspended or an administrator does. Monotonic clocks stay
 // right. When it is healed, the clock jumps back to the right time, so each of
 // these faults is two.
-var clock = Family{
-	Family: history.FamilyClock,
+var clock = implement(family.Clock, Family{
 	Doc:    "skew the wall clock on nodes",
 	action: "skew the clock on",
-	Needs:  []cluster.Fault{cluster.ClockFault},
 	Shapes: Roles(),
 	Modes: []Mode{
 		{Name: jumpMode, Doc: "move a clock forward or back by 0.5 s to 10 years, usually by seconds", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Offset: jump(rng)}) }},
@@ -33,13 +32,13 @@ var clock = Family{
 		}},
 		{Name: "mixed", Doc: "make a clock both jump and drift", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Offset: jump(rng), Drift: drift(rng)}) }},
 	},
-}
+})
 
 const jumpMode = "jump"
 
 // validateOffset rejects offset= where it would have no effect.
 func (p pick) validateOffset() error {
-	if p.offset != 0 && (p.family != &clock || len(p.modes) == 0) {
+	if p.offset != 0 && (!p.family.row().Takes(family.Offset) || len(p.modes) == 0) {
 		return errors.New("offset= applies only to a clock that jumps")
 	}
 	return nil
@@ -72,11 +71,11 @@ func sign(rng *rand.Rand, d time.Duration) time.Duration {
 // limitClockErrors keeps the errors of the faults that begin before a time far below the life of a register's key.
 func (s Schedule) limitClockErrors(faults []fault, until time.Duration) {
 	const maxOffset, maxDrift = 200 * time.Millisecond, 0.02
-	if slices.ContainsFunc(s.picks, func(p pick) bool { return p.family == &clock && len(p.modes) == 1 }) {
+	if slices.ContainsFunc(s.picks, func(p pick) bool { return p.family.row().BoundedSkew && len(p.modes) == 1 }) {
 		return
 	}
 	for i := range faults {
-		if f := &faults[i]; f.family == &clock && f.begin < until {
+		if f := &faults[i]; f.family.row().BoundedSkew && f.begin < until {
 			f.Clock.Offset = min(max(f.Clock.Offset, -maxOffset), maxOffset)
 			f.Clock.Drift = min(max(f.Clock.Drift, -maxDrift), maxDrift)
 		}

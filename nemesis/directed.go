@@ -133,7 +133,7 @@ func (o *orders) deal(p pick) (fault, error) {
 	switch {
 	case p.every != 0:
 		return fault{}, errors.New("a step injects one fault, so every= does not apply")
-	case p.family == &rollback && o.unsaved != nil:
+	case p.family.row().NeedsSavedDisks && o.unsaved != nil:
 		return fault{}, fmt.Errorf("cannot save the disks: %w", o.unsaved)
 	case len(skipped) > 0 && len(decks) == 0:
 		return fault{}, errors.New(skipped[0].Reason)

@@ -5,17 +5,14 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // eio has disks fail. A node may rightly end then.
-var eio = Family{
-	Family: history.FamilyEIO,
+var eio = implement(family.EIO, Family{
 	Doc:    "cause disk I/O errors, then repair the disk and restart the node",
 	action: "cause disk I/O errors on",
-	Needs:  []cluster.Fault{cluster.KillFault, cluster.DiskFault},
 	Shapes: append(slices.Clip(minorities), callShape),
-	ByName: true,
 	Modes: []Mode{
 		{Name: string(cluster.ReadErrors), Doc: "make disk reads fail with EIO"},
 		{Name: string(cluster.WriteErrors), Doc: "make disk writes fail with EIO"},
@@ -29,7 +26,7 @@ var eio = Family{
 		return "", harmLiving(ctx, hit, cluster.Harm(hit.Mode))
 	},
 	Heal: repair,
-}
+})
 
 // minorities are the shapes of faults after which nothing but the other nodes has the data.
 var minorities = Roles("one", "leader", "follower", "minority", "leader-minority")

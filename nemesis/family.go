@@ -11,7 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
+	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 // A Family is one kind of fault. The built-in ones are of this type, and users write
@@ -47,13 +48,12 @@ type Family struct {
 	// undone already.
 	Heal func(context.Context, Hit) error
 
-	files bool // a mode may be part of a path: only files are hit that have it
+	builtIn *family.Row // nil in custom families
 	// action makes a line of List out of a shape's Doc, which is appended to it: "drop packets on".
 	// It is empty if the shapes' Docs are complete, and in custom families.
 	action string
-	// maintenance marks stop and the target's operations. They run beside the other faults and count
-	// their effects.
-	maintenance bool
+	// clientsDoc, if set, is the line of List for all its shapes of client links together.
+	clientsDoc string
 	// definedBy, if not nil, reports whether a target or a role has the operation that the family calls.
 	definedBy func(harness.Maintenance) bool
 }
@@ -119,8 +119,23 @@ type Victims struct {
 	Links []cluster.Link
 }
 
-// builtin are all families that users do not bring, in the order of reports.
-var builtin = []*Family{&partition, &kill, &pause, &latency, &loss, &flaky, &slow, &clock, &powerLoss, &eio, &enospc, &slowDisk, &bitFlip, &truncate, &rollback, &upgrade, &members, &stop, &transfer, &snapshot, &compact, &defrag, &admin, &wipe, &newIP, &lostReply}
+// builtin are all families that users do not bring, in the order of [family.All].
+var builtin = []*Family{
+	&partition, &kill, &pause, &latency, &loss, &flaky, &slow, &clock,
+	&powerLoss, &eio, &enospc, &slowDisk, &bitFlip, &truncate, &rollback,
+	&upgrade, &members, &stop, &transfer, &snapshot, &compact, &defrag, &admin,
+	&wipe, &newIP, &lostReply,
+}
+
+// implement completes a built-in family with what its row states.
+func implement(row *family.Row, f Family) Family {
+	f.builtIn = row
+	f.Family = history.Event{Family: row.Name}.Of()
+	f.Needs = row.Needs
+	f.ByName = row.ByName
+	f.ByProcess = row.Takes(family.Process)
+	return f
+}
 
 // families are the built-in ones and the user's own, whose defaults are filled in.
 func families(own []Family) ([]*Family, error) {
@@ -135,7 +150,7 @@ func families(own []Family) ([]*Family, error) {
 		if err := f.validate(); err != nil {
 			return nil, fmt.Errorf("fault family %q: %w", f.Name, err)
 		}
-		all = slices.DeleteFunc(all, func(g *Family) bool { return g.replaceable() && g.Name == f.Name })
+		all = slices.DeleteFunc(all, func(g *Family) bool { return g.row().Replaceable && g.Name == f.Name })
 		if slices.ContainsFunc(all, func(g *Family) bool { return g.Name == f.Name }) {
 			return nil, fmt.Errorf("fault family %q: the name is already in use", f.Name)
 		}
@@ -189,17 +204,19 @@ func (f *Family) validate() error {
 	return nil
 }
 
-// replaceable reports whether a custom family may have the name of this built-in one, which such families predate.
-func (f *Family) replaceable() bool {
-	return f.maintenance || f == &wipe || f == &newIP || f == &lostReply
+// row returns what is known about the family.
+func (f *Family) row() *family.Row {
+	if f.builtIn != nil {
+		return f.builtIn
+	}
+	row := rowof.Custom(f.Family)
+	row.Effects = rowof.Family(f.Family).Effects // It may describe itself as history.FamilyWipe, for example.
+	return row
 }
-
-// does returns what its faults do to a system.
-func (f *Family) does() effects.Effects { return effects.Of(f.Family) }
 
 // takesTime reports whether no other fault waits for it.
 func (f *Family) takesTime() bool {
-	return f.maintenance || f.On == history.OnMembers || f.On == history.OnNodes && f.own() != nil
+	return f.row().Maintenance || f.On == history.OnMembers || f.On == history.OnNodes && f.own() != nil
 }
 
 // troublesDisks reports whether it is what disks suffer from while their nodes run.
@@ -209,7 +226,7 @@ func (f *Family) troublesDisks() bool {
 
 // own is what events must tell of the family; nil if it is built in.
 func (f *Family) own() *history.Family {
-	if slices.Contains(builtin, f) {
+	if f.builtIn != nil {
 		return nil
 	}
 	known := f.Family

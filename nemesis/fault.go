@@ -37,7 +37,7 @@ func (i injection) requires() []cluster.Fault {
 		i.moment = noMoment
 		return append([]cluster.Fault{sites.Fault}, i.requires()...)
 	}
-	if i.holds && i.family != &lostReply {
+	if i.holds && !i.family.row().LosesReply {
 		i.holds = false
 		return append([]cluster.Fault{sites.HoldFault}, i.requires()...)
 	}

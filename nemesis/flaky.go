@@ -5,17 +5,15 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // flaky is a bit of everything that goes wrong on a bad line. Corrupt packets
 // fail their checksum, and so are lost on the way to the application: no system
 // claims to survive those that do not.
-var flaky = Family{
-	Family: history.FamilyFlaky,
+var flaky = implement(family.Flaky, Family{
 	Doc:    "drop, delay, reorder, duplicate and corrupt a small share of packets",
 	action: "drop, delay and damage packets on",
-	Needs:  []cluster.Fault{cluster.LossFault, cluster.DelayFault},
 	Shapes: Paths(),
 	Modes: []Mode{{Draw: func(rng *rand.Rand) Effect {
 		delay := logDuration(rng, 2*time.Millisecond, 50*time.Millisecond)
@@ -28,4 +26,4 @@ var flaky = Family{
 			Corrupt:   percent(rng, 1, 5),
 		}}
 	}}},
-}
+})

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
@@ -26,17 +27,19 @@ var (
 const minWriteWait = 2 * time.Second
 
 // validateHold rejects the options that do not fit the fault's mode.
-func (i injection) validateHold() error {
+func (p pick) validateHold() error {
+	row := p.family.row()
+	cuts := p.holds && p.modes[0].Name == sites.Cut
 	switch {
-	case !i.holds && (i.writes != 0 || i.quiet != 0):
+	case !p.holds && (p.writes != 0 || p.quiet != 0):
 		return errors.New("writes= and quiet= apply only to latency:stall and loss:cut, and writes= also to lostreply")
-	case i.family == &lostReply && i.quiet != 0:
-		return errors.New("quiet= does not apply to lostreply")
-	case i.failover != 0 && (!i.holds || i.family != &latency):
+	case p.quiet != 0 && !row.Takes(family.Quiet):
+		return fmt.Errorf("quiet= does not apply to %s", row.Name)
+	case p.failover != 0 && (!p.holds || !row.Takes(family.Failover)):
 		return errors.New("failover= applies only to latency:stall")
-	case i.holds && i.delay != 0:
+	case p.holds && p.delay != 0:
 		return errors.New("a stall lasts until it heals; use for= instead of delay=")
-	case i.holds && i.family == &loss && i.length != 0:
+	case cuts && p.length != 0:
 		return errors.New("a cut is over at once, so it cannot be combined with for=")
 	}
 	return nil
@@ -56,7 +59,7 @@ func (p *player) hold(ctx context.Context, f fault) {
 	p.steps = slices.DeleteFunc(p.steps, func(s step) bool { return s.heal && s.fault.number == f.number })
 	began, set := make(chan sites.HeldWrite, 1), time.Now()
 	wait := min(max(f.end-f.begin, f.write.Waited+minWriteWait), p.stage.Duration-p.now())
-	f.release = holder.Hold(sites.Hold{Links: f.hit.Links, Quiet: f.quiet, Skip: f.write.Skipped, Cut: f.cutsAtOnce(), Reply: f.family == &lostReply, Began: began})
+	f.release = holder.Hold(sites.Hold{Links: f.hit.Links, Quiet: f.quiet, Skip: f.write.Skipped, Cut: f.cutsAtOnce(), Reply: f.family.row().LosesReply, Began: began})
 	p.inForce[f.number], p.busy[f.number] = f, false
 	go func() {
 		var write sites.HeldWrite
@@ -88,7 +91,7 @@ func (p *player) endWait(ctx context.Context, f fault, set time.Time, write site
 		return
 	}
 	f.hit, f.shape.Leader = Victims{Links: []cluster.Link{write.Link}}, false // so that no query delays the healing
-	if f.family != &lostReply {
+	if !f.family.row().LosesReply {
 		f.victimRole = "" // The write may be on any of the links.
 	} else {
 		f.victimRole = p.topology.Roles[write.Link.To]
@@ -147,7 +150,7 @@ func (f fault) describeWrite(event *history.Event) {
 	}
 	size := plural.Count(f.write.Bytes, "byte")
 	event.Write, event.Detail = &f.write, fmt.Sprintf("one connection %s at a write of %s", did, size)
-	if f.family == &lostReply {
+	if f.family.row().LosesReply {
 		event.Detail = size
 	}
 }

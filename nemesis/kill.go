@@ -5,17 +5,14 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // kill ends nodes at once, and starts them again on the same data.
-var kill = Family{
-	Family:    history.FamilyKill,
-	Doc:       "kill nodes and restart them later",
-	action:    "kill and later restart",
-	Needs:     []cluster.Fault{cluster.KillFault},
-	Shapes:    Roles(),
-	ByProcess: true,
+var kill = implement(family.Kill, Family{
+	Doc:    "kill nodes and restart them later",
+	action: "kill and later restart",
+	Shapes: Roles(),
 	Inject: func(ctx context.Context, hit Hit) (string, error) {
 		return "", each(ctx, hit.Nodes, func(ctx context.Context, node cluster.Node) error {
 			if hit.Processes != "" {
@@ -36,4 +33,4 @@ var kill = Family{
 			return runNode(ctx, hit.Cluster, node)
 		})
 	},
-}
+})

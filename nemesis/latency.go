@@ -6,17 +6,15 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // latency delays what links carry, by about as much as heartbeats are apart:
 // far less is not felt, far more is a partition. Delays that differ by direction
 // or by node are what makes a system that believes in time order things wrongly.
-var latency = Family{
-	Family: history.FamilyLatency,
+var latency = implement(family.Latency, Family{
 	Doc:    "delay network traffic by 10 to 300 ms, with jitter",
 	action: "add latency to",
-	Needs:  []cluster.Fault{cluster.DelayFault},
 	Shapes: slices.Concat(paths, clientPaths),
 	Modes: []Mode{{Draw: func(rng *rand.Rand) Effect {
 		delay := logDuration(rng, 10*time.Millisecond, 300*time.Millisecond)
@@ -26,4 +24,4 @@ var latency = Family{
 			Normal: rng.IntN(2) == 0,
 		}}
 	}}, stallMode},
-}
+})

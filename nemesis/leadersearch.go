@@ -35,7 +35,8 @@ func (p *player) scheduleSearches(ctx context.Context, faults []fault) {
 		return
 	}
 	p.mayCut = slices.ContainsFunc(faults, func(f fault) bool {
-		return f.family == &partition && f.timing.Search >= time.Duration(len(p.founders))*retransmission
+		isPartition := f.family.Cuts && !f.family.row().Custom
+		return isPartition && f.timing.Search >= time.Duration(len(p.founders))*retransmission
 	})
 	for _, f := range faults {
 		if f.timing.Search > 0 && !f.timing.Measure {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
-	"github.com/rashomon-io/rashomon/internal/record/requested"
 )
 
 // These begin the words that limit a schedule.
@@ -71,7 +70,7 @@ func (s *Schedule) applyLimits(known []*Family, all bool) error {
 	}
 	s.limits.only = len(s.picks) == 0
 	for _, f := range known {
-		if s.limits.only && slices.Contains(strings.Split(requested.Default, ","), f.Name) {
+		if s.limits.only && f.row().Default {
 			s.add(everything(f))
 		}
 	}
@@ -86,7 +85,7 @@ func (s *Schedule) applyLimits(known []*Family, all bool) error {
 func limitSkew(faults []fault, limit, phase time.Duration) {
 	for i := range faults {
 		f := &faults[i]
-		if f.family != &clock || f.offset != 0 {
+		if !f.family.row().BoundedSkew || f.offset != 0 {
 			continue
 		}
 		share := limit

@@ -1,10 +1,13 @@
 package nemesis
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // An Entry is a word that Parse accepts, and what it means.
@@ -21,6 +24,7 @@ func List(own ...Family) []Entry {
 	for _, f := range all {
 		list = slices.Concat(list, []Entry{{f.Name, f.Doc}}, f.listShapes(), f.listSelectors(), f.listModes())
 	}
+	byName := family.Names(func(row *family.Row) bool { return row.ByName })
 	return append(list,
 		Entry{"kill:role=router", "kill one node that has the given role; works with other faults too"},
 		Entry{"kill:leader:role=meta", "apply any variant to the nodes of one role"},
@@ -45,7 +49,7 @@ func List(own ...Family) []Entry {
 		Entry{"latency:stall:quiet=300ms", "stall or cut only a connection that is new, or has sent nothing for this long"},
 		Entry{"latency:stall:for=5s:failover=200ms", "heal a stall up to 200 ms after the next change of leader, if that comes first"},
 		Entry{"clock:" + ifSupported, "go on without the fault, and say so, where the world cannot inject it; works with other faults too"},
-		Entry{"all", "every fault that the world supports, except eio, enospc, bitflip, truncate, rollback, upgrade, members, stop, transfer, snapshot, compact, defrag, admin, wipe, newip and lostreply"},
+		Entry{"all", "every fault that the world supports, except " + plural.And(byName)},
 		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
 		Entry{livenessWord, "finally heal only a majority of the nodes and require it to serve, as in partition,kill,liveness"},
 		Entry{"partition,kill,cases:for=4s:rest=2s", "begin with the long faults of a comparison, and keep clients on their side of partitions"},
@@ -62,10 +66,7 @@ func (f *Family) listShapes() (list []Entry) {
 		}
 		if s.clients && !grouped {
 			grouped = true
-			doc := f.describe("the links between clients and nodes")
-			if f == &partition {
-				doc = "cut clients off from nodes"
-			}
+			doc := cmp.Or(f.clientsDoc, f.describe("the links between clients and nodes"))
 			list = append(list, Entry{f.Name + ":" + cluster.Clients, doc + " (random variant)"})
 		}
 		list = append(list, Entry{f.Name + ":" + s.Name, f.describe(s.Doc)})
@@ -78,7 +79,7 @@ func (f *Family) describe(victims string) string {
 	switch {
 	case f.action != "":
 		return f.action + " " + victims
-	case slices.Contains(builtin, f) || victims == "":
+	case !f.row().Custom || victims == "":
 		return victims
 	}
 	return "inject " + f.Name + " on " + victims
@@ -86,10 +87,10 @@ func (f *Family) describe(victims string) string {
 
 // listSelectors gives an example of each selector that only some families accept.
 func (f *Family) listSelectors() (list []Entry) {
-	if f == &partition {
+	if f.row().Takes(family.Rooms) {
 		list = append(list, Entry{roomsPrefix + "n1,n2,n3/n4,n5", "partition the named groups of nodes from each other, like separate data centres"})
 	}
-	if f.files {
+	if f.row().Takes(family.Files) {
 		list = append(list, Entry{f.Name + ":n1:snapshots", f.describe("n1") + `, choosing among files whose path contains "snapshots"; works with any variant`})
 	}
 	if f.ByProcess {

@@ -78,7 +78,7 @@ func (c *livenessCheck) postpones(p *player, s step) bool {
 	if c == nil || !s.heal || !active {
 		return false
 	}
-	if f.family.does().LosesSyncedData {
+	if f.family.row().LosesSyncedData() {
 		c.damaged = append(c.damaged, f.hit.Nodes...)
 	}
 	return s.at >= c.keepFrom && f.mayStay()
@@ -176,7 +176,7 @@ func (p *player) chooseQuorum(c *livenessCheck) ([]cluster.Node, error) {
 	members := p.stage.Cluster.Nodes()
 	candidates := without(members, c.damaged)
 	for _, f := range p.others(0) {
-		if f.family.does().LosesSyncedData {
+		if f.family.row().LosesSyncedData() {
 			candidates = without(candidates, f.hit.Nodes)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
@@ -84,27 +85,30 @@ func (s Schedule) opening() (faults []openingFault, length time.Duration) {
 	}
 	var cut time.Duration
 	if s.lossBound > 0 {
-		add(s.atLeader(&kill, &powerLoss, &stop), quickRestart)
+		add(s.atLeader(restartsIntact), quickRestart)
 		cut = 2*s.lossBound + max(s.lossBound, boundMargin)
 	}
 	if s.outageBound > 0 {
 		outlasts := s.outageBound + max(s.outageBound/10, boundMargin)
-		add(s.atLeader(&kill, &powerLoss, &stop, &pause), outlasts)
+		add(s.atLeader(func(row *family.Row) bool { return restartsIntact(row) || row.Freezes() }), outlasts)
 		cut = max(cut, outlasts)
 	}
 	if s.oneLeader {
 		outlasts := s.leaderBound + boundMargin
-		add(s.atLeader(&pause), outlasts)
+		add(s.atLeader((*family.Row).Freezes), outlasts)
 		length += max(outlasts-openingRest, 0) // The old leader runs again only now.
 		cut = max(cut, outlasts)
 	}
-	add(s.atLeader(&partition), cut)
+	add(s.atLeader(func(row *family.Row) bool { return row.Cuts }), cut)
 	return faults, length
 }
 
-// atLeader returns the untimed picks of the families, with those of their shapes that come closest to
-// hitting only the leader.
-func (s Schedule) atLeader(families ...*Family) []pick {
+// restartsIntact reports whether the victims start again as they were, with all that they had synced.
+func restartsIntact(row *family.Row) bool { return row.Crashes() || row.Graceful }
+
+// atLeader returns the untimed picks of the built-in families that have a property, with those of their shapes that
+// come closest to hitting only the leader.
+func (s Schedule) atLeader(has func(*family.Row) bool) []pick {
 	for _, suits := range []func(Shape) bool{
 		func(shape Shape) bool { return shape.Name == "leader" },
 		func(shape Shape) bool { return shape.Leader },
@@ -112,7 +116,8 @@ func (s Schedule) atLeader(families ...*Family) []pick {
 	} {
 		picks := xslices.FilterMap(s.picks, func(p pick) (pick, bool) {
 			p.shapes = xslices.Filter(p.shapes, func(shape Shape) bool { return suits(shape) && !shape.clients })
-			return p, slices.Contains(families, p.family) && p.options == options{} && len(p.shapes) > 0
+			wanted := !p.family.row().Custom && has(p.family.row())
+			return p, wanted && p.options == options{} && len(p.shapes) > 0
 		})
 		if len(picks) > 0 {
 			return picks

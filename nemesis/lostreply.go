@@ -2,7 +2,7 @@ package nemesis
 
 import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
@@ -11,12 +11,9 @@ import (
 const usualReplies = 8
 
 // lostReply discards the answer to a request that has arrived. A caller that sends the request again applies it twice.
-var lostReply = Family{
-	Family: history.FamilyLostReply,
+var lostReply = implement(family.LostReply, Family{
 	Doc:    "discard one reply on an established connection, which then resets or hangs",
 	action: "discard a reply to",
-	Needs:  []cluster.Fault{cluster.CutFault, cluster.DelayFault},
-	ByName: true,
 	Shapes: []Shape{
 		{Name: "one", Doc: "one random node", AtLeast: 2, Choose: deaf},
 		{Name: "leader", Doc: "the leader", Leader: true, byName: true, AtLeast: 2, Choose: deaf},
@@ -27,6 +24,6 @@ var lostReply = Family{
 		{Name: marks.Reset, Doc: "reset the connection instead of delivering the reply", holds: true},
 		{Name: "hang", Doc: "deliver nothing more on the connection, and reset it when the fault heals", holds: true},
 	},
-}
+})
 
 func answersOfAll(order []cluster.Node) Victims { return Victims{order, from(order, clients)} }

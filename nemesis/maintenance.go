@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // maxErrorNote limits the bytes of an operation's error that an event quotes.
@@ -20,22 +21,23 @@ const maxErrorNote = 200
 type operation = func(context.Context, cluster.Cluster, cluster.Node) error
 
 var (
-	snapshot = operationFamily(history.FamilySnapshot, cluster.SnapshotFault, "take a snapshot on", func(m harness.Maintenance) operation { return m.Snapshot })
-	compact  = operationFamily(history.FamilyCompact, cluster.CompactFault, "compact the history on", func(m harness.Maintenance) operation { return m.Compact })
-	defrag   = operationFamily(history.FamilyDefrag, cluster.DefragFault, "defragment the storage of", func(m harness.Maintenance) operation { return m.Defrag })
-	admin    = operationFamily(history.FamilyAdmin, cluster.AdminFault, "send administrative requests to", func(m harness.Maintenance) operation { return m.Admin })
+	snapshot = operationFamily(family.Snapshot, "take a snapshot on", func(m harness.Maintenance) operation { return m.Snapshot })
+	compact  = operationFamily(family.Compact, "compact the history on", func(m harness.Maintenance) operation { return m.Compact })
+	defrag   = operationFamily(family.Defrag, "defragment the storage of", func(m harness.Maintenance) operation { return m.Defrag })
+	admin    = operationFamily(family.Admin, "send administrative requests to", func(m harness.Maintenance) operation { return m.Admin })
 )
 
 // operationFamily returns the family that calls one of the target's operations on its victims.
-func operationFamily(family history.Family, need cluster.Fault, action string, choose func(harness.Maintenance) operation) Family {
-	return Family{
-		Family: family, Doc: action + " nodes, if the target supports it", action: action,
-		Needs: []cluster.Fault{need}, Shapes: Roles(), ByName: true, maintenance: true,
+func operationFamily(row *family.Row, action string, choose func(harness.Maintenance) operation) Family {
+	return implement(row, Family{
+		Doc:    action + " nodes, if the target supports it",
+		action: action,
+		Shapes: Roles(),
 		Inject: func(ctx context.Context, hit Hit) (string, error) {
 			return hit.operate(ctx, choose)
 		},
 		definedBy: func(m harness.Maintenance) bool { return choose(m) != nil },
-	}
+	})
 }
 
 // operate calls an operation on the victims. A failure is noted and not returned: it is normal during an outage,

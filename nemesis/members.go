@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // The shapes of members that are not mere choices of who leaves.
@@ -52,11 +52,8 @@ const fewestMembers = 3
 const mostAdded = 2
 
 // members has nodes join and leave. What was changed stays so.
-var members = Family{
-	Family: history.FamilyMembers,
-	Doc:    "add and remove cluster members, if the target supports it",
-	Needs:  []cluster.Fault{cluster.MembersFault},
-	ByName: true,
+var members = implement(family.Members, Family{
+	Doc: "add and remove cluster members, if the target supports it",
 	Shapes: []Shape{
 		{Name: grow, Doc: "add a node, up to two more than the initial cluster size", Weight: 2, Choose: func([]cluster.Node) Victims { return Victims{} }},
 		{Name: shrink, Doc: "remove a node, as long as at least three remain", Choose: first},
@@ -70,7 +67,7 @@ var members = Family{
 		{Name: tryGrow, Doc: "add a node, without retrying during the faults; only if named", byName: true, Choose: func([]cluster.Node) Victims { return Victims{} }},
 		{Name: tryShrink, Doc: "remove a node, without retrying during the faults; only if named", byName: true, AtLeast: 3, Choose: first},
 	},
-}
+})
 
 // allows returns nil, or why the members must not change so.
 func (p *player) allows(f fault) error {

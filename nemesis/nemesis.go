@@ -63,6 +63,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // DefaultInterval is the Interval of a Schedule that sets none: seven faults in
@@ -159,17 +160,17 @@ func With(own ...Family) Schedule {
 	return s
 }
 
-func must(family *Family, shapes []string) Schedule {
+func must(f *Family, shapes []string) Schedule {
 	if len(shapes) == 0 {
 		shapes = []string{""}
 	}
 	var s Schedule
 	for _, name := range shapes {
-		word := strings.TrimSuffix(family.Name+":"+name, ":")
+		word := strings.TrimSuffix(f.Name+":"+name, ":")
 		if strings.HasPrefix(name, "@") {
-			word = family.Name + name
+			word = f.Name + name
 		}
-		if strings.HasPrefix(name, roomsPrefix) && family == &partition {
+		if strings.HasPrefix(name, roomsPrefix) && f.row().Takes(family.Rooms) {
 			word = name
 		}
 		p, err := parseWord(word, builtin)
@@ -208,7 +209,7 @@ func (s *Schedule) add(p pick) {
 // families are the names of all: the built-in ones in their order, then those of picks.
 func (s Schedule) families() (names []string) {
 	for _, f := range builtin {
-		if !f.replaceable() { // so that a custom family of the same name keeps its place
+		if !f.row().Replaceable { // so that a custom family of the same name keeps its place
 			names = append(names, f.Name)
 		}
 	}
@@ -287,7 +288,7 @@ func (s Schedule) Needs() []cluster.Fault { return needs(s.picks) }
 // size at once. If so, a trial restarts all nodes at its end, and repeats the final reads.
 func (s Schedule) KillsAll(nodes int) bool {
 	return slices.ContainsFunc(s.picks, func(p pick) bool {
-		kills := p.processes == "" && p.family.Ends && p.family.does().Halts
+		kills := p.processes == "" && p.family.row().Crashes()
 		return kills && (nodes == 1 || slices.ContainsFunc(p.shapes, func(shape Shape) bool { return shape.Name == "all" }))
 	})
 }

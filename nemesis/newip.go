@@ -7,20 +7,17 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // newIP restarts nodes at new IP addresses, with their old host names and data.
-var newIP = Family{
-	Family: history.FamilyNewIP,
+var newIP = implement(family.NewIP, Family{
 	Doc:    "kill nodes and restart them later with new IP addresses, if the target uses host names",
 	action: "change the IP address of",
-	Needs:  []cluster.Fault{cluster.AddressFault, cluster.KillFault},
 	Shapes: Roles(),
-	ByName: true,
 	Inject: changeAddresses,
 	Heal:   restart,
-}
+})
 
 func changeAddresses(ctx context.Context, hit Hit) (note string, err error) {
 	changer, ok := cluster.As[cluster.AddressChanger](hit.Cluster)

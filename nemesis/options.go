@@ -12,7 +12,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // maxOption is the largest duration that an option accepts.
@@ -85,16 +87,17 @@ func parseOffset(text string) (time.Duration, error) {
 }
 
 // validateOptions rejects options that would have no effect.
-func (i injection) validateOptions() error {
+func (p pick) validateOptions() error {
+	takesDelay := func(row *family.Row) bool { return row.Takes(family.Delay) }
 	switch {
-	case i.after != 0 && i.moment == noMoment:
+	case p.after != 0 && p.moment == noMoment:
 		return errors.New(`after= needs a log trigger, as in kill:after=5ms@log:"…"`)
-	case i.delay != 0 && i.family != &latency:
-		return errors.New("delay= applies only to latency")
-	case i.length == forever && i.every != 0:
+	case p.delay != 0 && !takesDelay(p.family.row()):
+		return fmt.Errorf("delay= applies only to %s", plural.And(family.Names(takesDelay)))
+	case p.length == forever && p.every != 0:
 		return errors.New("for=always cannot be combined with every=")
 	}
-	return i.validateHold()
+	return p.validateHold()
 }
 
 // independent reports whether the faults are planned apart from those of the other words.
@@ -107,7 +110,7 @@ func (f *fault) applyOptions(rng *rand.Rand) {
 		share := max(0, uniform(rng, -0.3, 1))
 		f.after = time.Duration(share * share * float64(f.after)).Truncate(time.Microsecond)
 	}
-	if f.writes != 0 || f.family == &lostReply {
+	if f.writes != 0 || f.family.row().LosesReply {
 		f.write.Skipped = rng.IntN(cmp.Or(f.writes, usualReplies))
 	}
 	if f.failover != 0 {

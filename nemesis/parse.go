@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 const (
@@ -98,7 +99,7 @@ func (s *Schedule) addWord(word string, known []*Family) error {
 
 // everything picks from all modes and shapes of a family that need not be named.
 func everything(f *Family) pick {
-	p := pick{injection: injection{family: f, holds: f == &lostReply}, word: f.Name, whole: true}
+	p := pick{injection: injection{family: f, holds: f.row().LosesReply}, word: f.Name, whole: true}
 	p.modes = slices.DeleteFunc(slices.Clone(f.Modes), func(m Mode) bool { return m.byName })
 	p.take(func(s Shape) bool { return !s.clients && !s.byName })
 	if len(p.shapes) == 0 {
@@ -167,14 +168,15 @@ func parseWord(word string, known []*Family) (pick, error) {
 		return p, err
 	}
 	p.word, p.options, p.optional = timeless, options, optional
-	if p.offset != 0 {
-		p.modes = xslices.Filter(p.modes, func(m Mode) bool { return m.Name == jumpMode })
-	}
 	if moment != noMoment {
 		p.moment = moment
 		p.word += "@" + moment.String()
 	}
-	err = cmp.Or(p.selectVictims(selector), p.validateOptions(), p.validateOffset())
+	err = cmp.Or(p.selectVictims(selector), p.validateOptions())
+	if p.offset != 0 {
+		p.modes = xslices.Filter(p.modes, func(m Mode) bool { return m.Name == jumpMode })
+	}
+	err = cmp.Or(err, p.validateOffset())
 	for _, shape := range p.shapes {
 		err = cmp.Or(err, p.validateSite(shape))
 	}
@@ -188,7 +190,7 @@ func parseFault(word string, known []*Family) (pick, error) {
 	rest, process, single := strings.Cut(word, "@")
 	name, rest, chosen := strings.Cut(rest, ":")
 	i := slices.IndexFunc(known, func(f *Family) bool {
-		return f.Name == name || f == &partition && name+":" == roomsPrefix
+		return f.Name == name || f.row().Takes(family.Rooms) && name+":" == roomsPrefix
 	})
 	if i < 0 {
 		return pick{}, fmt.Errorf("unknown fault %q; use a comma-separated list of: %s", word, vocabulary(known))
@@ -210,7 +212,7 @@ func parseFault(word string, known []*Family) (pick, error) {
 			break
 		}
 	}
-	if shape, files, found := strings.Cut(rest, ":"); found && p.family.files && len(files) <= 100 && isPart.MatchString(files) {
+	if shape, files, found := strings.Cut(rest, ":"); found && p.family.row().Takes(family.Files) && len(files) <= 100 && isPart.MatchString(files) {
 		p.modes, rest = []Mode{{Name: files}}, shape
 	}
 	if name+":" == roomsPrefix {
@@ -269,7 +271,7 @@ func (p *pick) choose(name string) error {
 func (p *pick) chooseClientsOf(nodes []cluster.Node) error {
 	shape, err := p.family.these(nodes)
 	links := clientsOfAll
-	if p.family == &lostReply {
+	if p.family.row().LosesReply {
 		links = answersOfAll
 	}
 	shape.Name, shape.clients, shape.Choose = cluster.Clients, true, func([]cluster.Node) Victims { return links(nodes) }

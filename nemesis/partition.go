@@ -5,15 +5,14 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // partition cuts directed links: between nodes, and then clients reach every node all
 // the time; or, if that is named, between clients and nodes.
-var partition = Family{
-	Family: history.FamilyPartition,
-	Doc:    "partition the network between nodes",
-	Needs:  []cluster.Fault{cluster.CutFault},
+var partition = implement(family.Partition, Family{
+	Doc:        "partition the network between nodes",
+	clientsDoc: "cut clients off from nodes",
 	Shapes: slices.Concat([]Shape{
 		{Name: "leader", Doc: "isolate the leader from all other nodes", Leader: true, Weight: 3, AtLeast: 2, Choose: alone},
 		{Name: "leader-minority", Doc: "split the cluster with the leader on the minority side", Leader: true, Weight: 2, AtLeast: 3, Choose: majorityMinority},
@@ -35,7 +34,7 @@ var partition = Family{
 		{Name: string(cluster.Silent), Draw: func(*rand.Rand) Effect { return severed(cluster.Silent) }},
 		{Name: string(cluster.Reset), Draw: func(*rand.Rand) Effect { return severed(cluster.Reset) }},
 	},
-}
+})
 
 func severed(how cluster.Cut) Effect { return Effect{Condition: cluster.Condition{Cut: how}} }
 

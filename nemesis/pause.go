@@ -5,18 +5,15 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // pause stops the execution of nodes. They do not notice, but for a clock that
 // has jumped when they go on.
-var pause = Family{
-	Family:    history.FamilyPause,
-	Doc:       "pause nodes and resume them later",
-	action:    "pause and later resume",
-	Needs:     []cluster.Fault{cluster.PauseFault},
-	Shapes:    append(Roles(), goroutineShape),
-	ByProcess: true,
+var pause = implement(family.Pause, Family{
+	Doc:    "pause nodes and resume them later",
+	action: "pause and later resume",
+	Shapes: append(Roles(), goroutineShape),
 	Inject: func(ctx context.Context, hit Hit) (string, error) {
 		if hit.stopped != nil {
 			hit.stopped.stall()
@@ -45,4 +42,4 @@ var pause = Family{
 			return nil
 		})
 	},
-}
+})

@@ -234,7 +234,7 @@ func (p *player) inject(ctx context.Context, f fault) {
 		p.hold(ctx, f)
 		return
 	}
-	if f.family.maintenance {
+	if f.family.row().Maintenance {
 		f.counts = map[history.Counter]int64{}
 	}
 	p.inForce[f.number] = f // before, so that whatever happens is undone

@@ -4,16 +4,14 @@ import (
 	"context"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // powerLoss ends nodes at once, as kill does, and their machines with them: only what was
 // synced is sure to be there when they start again.
-var powerLoss = Family{
-	Family: history.FamilyPowerLoss,
+var powerLoss = implement(family.PowerLoss, Family{
 	Doc:    "cut the power to nodes, losing unsynced writes, and restart them later",
 	action: "cut the power to",
-	Needs:  []cluster.Fault{cluster.KillFault, cluster.DiskFault},
 	Shapes: Roles(),
 	Modes: []Mode{
 		{Name: string(cluster.Unsynced), Doc: "cut the power and lose all unsynced writes"},
@@ -27,7 +25,7 @@ var powerLoss = Family{
 		return note, harmDead(ctx, hit, cluster.Harm(hit.Mode))
 	},
 	Heal: restart,
-}
+})
 
 // A powerCutter is a cluster that can kill a node without its peers noticing. The node's network stays
 // silent until its next Start. The simulation does that in HarmDisk instead.

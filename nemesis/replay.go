@@ -104,7 +104,7 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 		f.part = cases.Unaimed
 	}
 	i := slices.IndexFunc(known, func(f *Family) bool { return f.Name == e.Family })
-	if e.Fault < 1 || i < 0 || e.Own != nil && known[i].replaceable() {
+	if e.Fault < 1 || i < 0 || e.Own != nil && known[i].row().Replaceable {
 		return f, fmt.Errorf("unknown fault family %q or missing fault number; pass custom families to Replay", e.Family)
 	}
 	family := known[i]

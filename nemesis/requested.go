@@ -17,7 +17,7 @@ func (s Schedule) Requested() requested.Faults {
 	r.All = !slices.ContainsFunc(builtin, func(f *Family) bool { return !f.ByName && !has(f) && !slices.Contains(r.Without, f.Name) })
 	for _, p := range s.picks {
 		name, o := p.family.Name, p.options
-		onlyByName := p.family.ByName && slices.Contains(builtin, p.family)
+		onlyByName := p.family.row().ByName
 		r.Words = append(r.Words, requested.Word{
 			Text:   p.word,
 			Family: requested.Family{Name: name, Named: !r.All || p.word != name || onlyByName, IfSupported: p.optional},

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
@@ -92,13 +93,13 @@ func (l *roleLayout) placeInGroups(c card, wholeFamily bool, nodes []cluster.Nod
 		cards = append(cards, placedCard{c, t})
 	}
 	switch {
-	case c.family == &members && len(l.spares) > 0:
+	case c.family.On == history.OnMembers && len(l.spares) > 0:
 		add(c, scope{nodes: l.With(l.Roles[l.spares[0]], all)}, turn{serving, everyone})
 		return cards
 	case shape.clients:
 		add(c, scope{nodes: groups[serving].Nodes}, turn{serving, everyone})
 		return cards
-	case shape.members != nil, shape.writer, shape.atSite, c.family == &upgrade, shape.spansCluster():
+	case shape.members != nil, shape.writer, shape.atSite, c.family.row().ChangesVersion, shape.spansCluster():
 		add(c, scope{}, turn{serving, everyone})
 		if !wholeFamily {
 			return cards
@@ -112,7 +113,7 @@ func (l *roleLayout) placeInGroups(c card, wholeFamily bool, nodes []cluster.Nod
 			continue
 		}
 		if c.family.On != history.OnLinks {
-			if shape.Name == "all" || !shape.spansCluster() && c.family != &upgrade {
+			if shape.Name == "all" || !shape.spansCluster() && !c.family.row().ChangesVersion {
 				add(own, scope{nodes: g.Nodes}, turn{i, everyone})
 			}
 			continue
@@ -140,16 +141,20 @@ func (c card) inGroup(g topology.Group) (card, bool) {
 	if g.Driver {
 		return c, c.family.On == history.OnLinks && c.sparesData()
 	}
-	if g.Dependency && c.family == &kill && c.processes == "" {
+	if g.Dependency && c.family.row().OnlyRestarts && c.processes == "" {
 		c.family = &stop
 	}
-	callsNobody := g.Dependency && c.family == &lostReply
+	callsNobody := g.Dependency && c.family.row().LosesReply
 	return c, !callsNobody && (!g.Dependency || c.sparesData())
 }
 
 // sparesData reports whether the fault may hit a dependency that the user has not named.
 func (i injection) sparesData() bool {
-	return i.family.own() == nil && i.processes == "" && (i.family.On == history.OnLinks || i.family == &pause || i.family == &stop)
+	row := i.family.row()
+	if row.Custom || i.processes != "" {
+		return false
+	}
+	return row.On == family.OnLinks || row.Freezes() || row.Graceful
 }
 
 // spareDependencies removes the dependencies from the victims, unless the fault suits them or names them.

@@ -158,7 +158,7 @@ func (s Schedule) decks(nodes []cluster.Node, roles *roleLayout) (decks []*rotat
 					continue
 				}
 				pile := 1
-				if shape.Leader && family != history.FamilyMembers.Name { // whose shapes are too different
+				if shape.Leader && p.family.On != history.OnMembers { // whose shapes are too different
 					pile = 0
 				}
 				for _, c := range roles.place(p, shape, nodes) {

@@ -117,7 +117,7 @@ func (p *pick) selectVictims(s selector) error {
 	switch {
 	case len(p.shapes) == 0:
 		return fmt.Errorf("%s cannot hit one node of a role; name one of its variants: %s", p.family.Name, names(p.family))
-	case s.role != "" && (slices.ContainsFunc(p.shapes, ofOthers) || p.family == &members || p.family == &upgrade):
+	case s.role != "" && (slices.ContainsFunc(p.shapes, ofOthers) || p.family.On == history.OnMembers || p.family.row().ChangesVersion):
 		return errors.New("role= does not apply, because something else chooses the nodes")
 	case s.to+s.port == "":
 	case p.family.On != history.OnLinks || p.clients:

@@ -5,18 +5,16 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // slow throttles links. Small messages pass, and what is large (a snapshot, a
 // backlog after a partition) holds up everything behind it.
-var slow = Family{
-	Family: history.FamilySlow,
+var slow = implement(family.Slow, Family{
 	Doc:    "limit network bandwidth to between 16 and 256 KiB/s",
 	action: "limit the bandwidth of",
-	Needs:  []cluster.Fault{cluster.RateFault},
 	Shapes: slices.Concat(paths, clientPaths),
 	Modes: []Mode{{Draw: func(rng *rand.Rand) Effect {
 		return Effect{Condition: cluster.Condition{BytesPerSecond: int(logUniform(rng, 16, 256)) << 10}}
 	}}},
-}
+})

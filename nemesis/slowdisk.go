@@ -4,18 +4,16 @@ import (
 	"context"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // slowDisk has syncs take their time, which no system may mind but for its speed.
-var slowDisk = Family{
-	Family: history.FamilySlowDisk,
+var slowDisk = implement(family.SlowDisk, Family{
 	Doc:    "delay each fsync by 10 ms to 1 s",
 	action: "delay each fsync on",
-	Needs:  []cluster.Fault{cluster.DiskFault},
 	Shapes: Roles(),
 	Inject: func(ctx context.Context, hit Hit) (string, error) {
 		return "", harmLiving(ctx, hit, cluster.SlowSyncs)
 	},
 	Heal: func(ctx context.Context, hit Hit) error { return harmLiving(ctx, hit, cluster.Unharmed) },
-}
+})

@@ -8,24 +8,20 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // stopTimeout is how long a node may take to exit unless its program has a grace period. It is the default of docker stop.
 const stopTimeout = 10 * time.Second
 
 // stop shuts nodes down gracefully, and restarts them on the same data.
-var stop = Family{
-	Family: history.FamilyStop,
+var stop = implement(family.Stop, Family{
 	Doc:    "stop nodes with their stop signal, kill those that outlast their grace period (by default SIGTERM and 10 s), and restart them later",
 	action: "stop and later restart",
-	Needs:  []cluster.Fault{cluster.StopFault},
 	Shapes: append(Roles(), rolling),
-	ByName: true,
 	Inject: stopNodes,
 	Heal:   restart,
-
-	maintenance: true,
-}
+})
 
 func stopNodes(ctx context.Context, hit Hit) (note string, err error) {
 	stopper, ok := cluster.As[cluster.Stopper](hit.Cluster)

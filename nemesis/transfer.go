@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // transferWait limits how long a successful transfer is watched for a new leader.
@@ -17,21 +18,17 @@ const transferWait = 2 * time.Second
 
 // transfer asks the leader to hand over to the victim. The victim is the successor and not the leader, so
 // that a replay makes the same node lead.
-var transfer = Family{
-	Family: history.FamilyTransfer,
+var transfer = implement(family.Transfer, Family{
 	Doc:    "transfer the leadership to another node, if the target supports it",
 	action: "transfer the leadership to",
-	Needs:  []cluster.Fault{cluster.TransferFault},
 	Shapes: []Shape{
 		{Name: "follower", Doc: "one follower", Follower: true, AtLeast: 2, Choose: first},
 		{Name: "one", Doc: "one random node, unless it leads; only if named", AtLeast: 2, Choose: first, byName: true},
 	},
-	ByName: true,
 	Inject: transferLeadership,
 
-	maintenance: true,
-	definedBy:   func(m harness.Maintenance) bool { return m.Transfer != nil },
-}
+	definedBy: func(m harness.Maintenance) bool { return m.Transfer != nil },
+})
 
 // aimTransfer finds the leader that is to hand over, or returns why there can be no transfer.
 func (p *player) aimTransfer(ctx context.Context, f *fault) (err error) {

@@ -3,18 +3,14 @@ package nemesis
 import (
 	"context"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // upgrade replaces the program of a node, on the data that it has. Between two faults the
 // cluster is mixed.
-var upgrade = Family{
-	Family: history.FamilyUpgrade,
+var upgrade = implement(family.Upgrade, Family{
 	Doc:    "restart the nodes one at a time with the target's other version, then downgrade them again",
-	Needs:  []cluster.Fault{cluster.KillFault, cluster.VersionFault},
 	Shapes: []Shape{{Name: "next", Doc: "restart the next node with the target's other version", AtLeast: 1, Choose: first}},
-	ByName: true,
 	Inject: func(ctx context.Context, hit Hit) (note string, err error) {
 		for _, node := range hit.Nodes {
 			note = "to " + hit.versions.Turn(node)
@@ -27,4 +23,4 @@ var upgrade = Family{
 		}
 		return note, nil
 	},
-}
+})

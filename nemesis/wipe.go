@@ -7,20 +7,17 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // wipe restarts nodes with empty disks, under their old names.
-var wipe = Family{
-	Family: history.FamilyWipe,
+var wipe = implement(family.Wipe, Family{
 	Doc:    "kill a node and restart it later with an empty disk",
 	action: "wipe the disk of",
-	Needs:  []cluster.Fault{cluster.KillFault, cluster.DiskFault},
 	Shapes: Roles("one", "leader", "follower"),
-	ByName: true,
 	Inject: func(ctx context.Context, hit Hit) (string, error) { return "", harmDead(ctx, hit, cluster.Wiped) },
 	Heal:   restart,
-}
+})
 
 // errCatchingUp is why a wipe is skipped. No system survives losing its copies faster than it can replace them.
 var errCatchingUp = errors.New("the last wiped node may not have caught up yet")
@@ -50,14 +47,14 @@ func (p *player) countCalm() {
 func (p *player) healed(f fault) {
 	p.countCalm()
 	delete(p.inForce, f.number)
-	if f.family.does().Empties {
+	if f.family.row().Empties {
 		p.catchUp = catchUp{nodes: f.hit.Nodes, restarted: time.Now(), counted: time.Now()}
 	}
 }
 
 // isCatchingUp reports whether a member that was wiped may still lack data.
 func (p *player) isCatchingUp() bool {
-	if slices.ContainsFunc(p.others(0), func(f fault) bool { return f.family.does().Empties }) {
+	if slices.ContainsFunc(p.others(0), func(f fault) bool { return f.family.row().Empties }) {
 		return true
 	}
 	c := p.catchUp

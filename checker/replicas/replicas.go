@@ -141,7 +141,7 @@ func newJudge(run *history.Run) *judge {
 		j.at = at
 	}
 	for _, e := range run.Events {
-		if e.Type == history.Trouble && e.Family == history.FamilyMembers.Name && e.Fault == 0 { // the trial's last question has no answer
+		if e.Type == history.Trouble && e.Of().On == history.OnMembers && e.Fault == 0 { // the trial's last question has no answer
 			j.unsure = 1
 		}
 	}

@@ -1,5 +1,9 @@
 package history
 
+import (
+	"github.com/rashomon-io/rashomon/internal/record/family"
+)
+
 // A Counter names something that is counted as evidence that faults reached the system.
 type Counter string
 
@@ -50,24 +54,11 @@ type Activity struct {
 // writing it. Calls of f may overlap. Annotate must be called before the first Event.
 func (r *Recorder) Annotate(f func(*Event)) { r.annotate = f }
 
-// diskEffects maps each built-in family of disk faults to the counter of its effect. What a
-// rollback discards is not counted.
-var diskEffects = map[string]Counter{
-	FamilyPowerLoss.Name: BytesDropped,
-	FamilyTruncate.Name:  BytesDropped,
-	FamilyWipe.Name:      BytesDropped,
-	FamilyBitFlip.Name:   BitsFlipped,
-	FamilyEIO.Name:       FailedCalls,
-	FamilyENOSPC.Name:    FailedCalls,
-	FamilySlowDisk.Name:  DelayedSyncs,
-	FamilyRollback.Name:  "",
-}
-
 // OnDisks reports whether f is a built-in family of disk faults.
 func (f Family) OnDisks() bool {
-	_, found := diskEffects[f.Name]
-	return found && (f.Name != FamilyWipe.Name || f.Is(FamilyWipe))
+	row := family.Named(f.Name)
+	return row.OnDisks() && (!row.Replaceable || f.Is(familyOf(row)))
 }
 
 // DiskEffect returns the counter of what f does to a disk, or "" if there is none.
-func (f Family) DiskEffect() Counter { return diskEffects[f.Name] }
+func (f Family) DiskEffect() Counter { return Counter(family.Named(f.Name).DiskEffect) }

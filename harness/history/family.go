@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // A Family is what is known of a kind of fault by its name, for those who judge a run
@@ -52,36 +55,40 @@ const (
 
 // The families that are built in.
 var (
-	FamilyPartition = Family{Name: "partition", On: OnLinks, Did: "been cut off", Cuts: true}
-	FamilyKill      = Family{Name: "kill", Did: "been killed", Away: true, Ends: true,
-		Jepsen: JepsenWords{Injects: []string{"kill"}, Heals: []string{"restart"}, Did: []string{"killed"}, Undid: []string{"restarted", "started"}}}
-	FamilyPause = Family{Name: "pause", Did: "been paused", Away: true,
-		Jepsen: JepsenWords{Injects: []string{"pause"}, Heals: []string{"resume"}, Did: []string{"paused"}, Undid: []string{"resumed"}}}
-	FamilyLatency = Family{Name: "latency", On: OnLinks, Did: "been delayed"}
-	FamilyLoss    = Family{Name: "loss", On: OnLinks, Did: "lost packets"}
-	FamilyFlaky   = Family{Name: "flaky", On: OnLinks, Did: "been flaky"}
-	FamilySlow    = Family{Name: "slow", On: OnLinks, Did: "been slow"}
-	FamilyClock   = Family{Name: "clock", On: OnClocks, Did: "been wrong",
-		Jepsen: JepsenWords{Injects: []string{"bump", "strobe", "bump-clock", "strobe-clock"}, Heals: []string{"reset", "reset-clock"}}}
-	FamilyPowerLoss = Family{Name: "powerloss", Did: "lost power", Away: true, Ends: true}
-	FamilyEIO       = Family{Name: "eio", Did: "had a failing disk", Exits: true}
-	FamilyENOSPC    = Family{Name: "enospc", Did: "had a full disk", Exits: true}
-	FamilySlowDisk  = Family{Name: "slowdisk", Did: "had a slow disk"}
-	FamilyBitFlip   = Family{Name: "bitflip", Did: "been killed, with a bit flipped on disk", Away: true, Ends: true, Exits: true}
-	FamilyTruncate  = Family{Name: "truncate", Did: "been killed, with a file truncated on disk", Away: true, Ends: true, Exits: true}
-	FamilyRollback  = Family{Name: "rollback", Did: "been killed, with its disk rolled back to an earlier state", Away: true, Ends: true, Exits: true}
-	FamilyWipe      = Family{Name: "wipe", Did: "been killed, with its disk wiped", Away: true, Ends: true}
-	FamilyNewIP     = Family{Name: "newip", Did: "been killed and given a new IP address", Away: true, Ends: true}
-	FamilyLostReply = Family{Name: "lostreply", On: OnLinks, Did: "lost a reply"}
-	FamilyUpgrade   = Family{Name: "upgrade", Did: "been restarted with another version", Instant: true}
-	FamilyMembers   = Family{Name: "members", On: OnMembers, Instant: true}
-	FamilyStop      = Family{Name: "stop", Did: "been stopped", Away: true, Ends: true}
-	FamilyTransfer  = Family{Name: "transfer", Did: "been offered the leadership", Instant: true}
-	FamilySnapshot  = Family{Name: "snapshot", Did: "been asked to take a snapshot", Instant: true}
-	FamilyCompact   = Family{Name: "compact", Did: "been asked to compact its history", Instant: true}
-	FamilyDefrag    = Family{Name: "defrag", Did: "been asked to defragment its storage", Instant: true}
-	FamilyAdmin     = Family{Name: "admin", Did: "been sent administrative requests", Instant: true}
+	FamilyPartition = familyOf(family.Partition)
+	FamilyKill      = familyOf(family.Kill)
+	FamilyPause     = familyOf(family.Pause)
+	FamilyLatency   = familyOf(family.Latency)
+	FamilyLoss      = familyOf(family.Loss)
+	FamilyFlaky     = familyOf(family.Flaky)
+	FamilySlow      = familyOf(family.Slow)
+	FamilyClock     = familyOf(family.Clock)
+	FamilyPowerLoss = familyOf(family.PowerLoss)
+	FamilyEIO       = familyOf(family.EIO)
+	FamilyENOSPC    = familyOf(family.ENOSPC)
+	FamilySlowDisk  = familyOf(family.SlowDisk)
+	FamilyBitFlip   = familyOf(family.BitFlip)
+	FamilyTruncate  = familyOf(family.Truncate)
+	FamilyRollback  = familyOf(family.Rollback)
+	FamilyWipe      = familyOf(family.Wipe)
+	FamilyNewIP     = familyOf(family.NewIP)
+	FamilyLostReply = familyOf(family.LostReply)
+	FamilyUpgrade   = familyOf(family.Upgrade)
+	FamilyMembers   = familyOf(family.Members)
+	FamilyStop      = familyOf(family.Stop)
+	FamilyTransfer  = familyOf(family.Transfer)
+	FamilySnapshot  = familyOf(family.Snapshot)
+	FamilyCompact   = familyOf(family.Compact)
+	FamilyDefrag    = familyOf(family.Defrag)
+	FamilyAdmin     = familyOf(family.Admin)
 )
+
+func familyOf(row *family.Row) Family {
+	return Family{
+		Name: row.Name, On: Surface(row.On), Did: row.Did, Jepsen: JepsenWords(row.Jepsen),
+		Cuts: row.Cuts, Away: row.Away, Ends: row.Ends, Exits: row.Exits, Instant: row.Instant,
+	}
+}
 
 // Random is in the name of a shape whose faults hit random nodes in place of the leader.
 const Random = "random"
@@ -97,10 +104,7 @@ func AtRandom(shape string) string {
 }
 
 // Families are all that are built in, in the order of reports.
-var Families = []Family{FamilyPartition, FamilyKill, FamilyPause, FamilyLatency, FamilyLoss, FamilyFlaky, FamilySlow, FamilyClock, FamilyPowerLoss, FamilyEIO, FamilyENOSPC, FamilySlowDisk, FamilyBitFlip, FamilyTruncate, FamilyRollback, FamilyUpgrade, FamilyMembers, FamilyStop, FamilyTransfer, FamilySnapshot, FamilyCompact, FamilyDefrag, FamilyAdmin, FamilyWipe, FamilyNewIP, FamilyLostReply}
-
-// replaceableNames are those of the built-in families that custom families of the same names predate.
-var replaceableNames = []string{FamilyStop.Name, FamilyTransfer.Name, FamilySnapshot.Name, FamilyCompact.Name, FamilyDefrag.Name, FamilyAdmin.Name, FamilyWipe.Name, FamilyNewIP.Name, FamilyLostReply.Name}
+var Families = xslices.Map(family.All, familyOf)
 
 // Is reports whether f is the given built-in family, and not a custom family with its name.
 func (f Family) Is(builtin Family) bool { return f.Name == builtin.Name && f.Did == builtin.Did }
@@ -109,7 +113,7 @@ func (f Family) Is(builtin Family) bool { return f.Name == builtin.Name && f.Did
 // described by the event, its name. The event's own description takes precedence over a
 // maintenance family, wipe, newip and lostreply, because custom families of those names predate them.
 func (e Event) Of() Family {
-	if i := slices.IndexFunc(Families, func(f Family) bool { return f.Name == e.Family }); i >= 0 && (e.Own == nil || !slices.Contains(replaceableNames, e.Family)) {
+	if i := slices.IndexFunc(Families, func(f Family) bool { return f.Name == e.Family }); i >= 0 && (e.Own == nil || !family.Named(e.Family).Replaceable) {
 		return Families[i]
 	}
 	var known Family

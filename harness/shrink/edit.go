@@ -103,7 +103,7 @@ func alone(run *history.Run, numbers []int, leader string) *history.Run {
 
 // alike reports whether any node could have the name of another: they have no roles, and none joins.
 func alike(run *history.Run) bool {
-	return len(run.Manifest.Roles) == 0 && !slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Family == history.FamilyMembers.Name })
+	return len(run.Manifest.Roles) == 0 && !slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Of().On == history.OnMembers })
 }
 
 func injection(run *history.Run, number int) history.Event {

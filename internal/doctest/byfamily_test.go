@@ -14,19 +14,11 @@ var faultFamilies = subject{
 	operand: regexp.MustCompile(`(?i)famil|\.Of\(\)`),
 	rowType: regexp.MustCompile(`^(Family|Row)$`),
 	aliases: regexp.MustCompile(`^harness/history\.Family[A-Z]`),
-	tables:  []string{"harness/history/family.go"},
+	tables:  []string{"internal/record/family"},
 	exceptions: map[string]string{
-		"checker":                     "does not use the table yet",
-		"harness/history/activity.go": "does not use the table yet",
-		"harness/internal/coverage":   "does not use the table yet",
-		"harness/shrink":              "does not use the table yet",
-		"internal/feature/experiment": "does not use the table yet",
-		"internal/feature/mix":        "does not use the table yet",
-		"internal/feature/trialloop":  "does not use the table yet",
-		"internal/record":             "does not use the table yet",
-		"nemesis":                     "does not use the table yet",
-		"reports":                     "does not use the table yet",
-		"targets/fromfile":            "does not use the table yet",
+		"checker/internal/trial/requested.go:formerAll": "lists what all meant in old stored runs, which no new row may change",
+		"reports/internal/fixture":                      "is the made-up run of the reports' tests",
+		"targets/fromfile/maintenance.go:addOperations": "names keys of a target file, each of which has a field of its own",
 	},
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 // afterFaults returns a moment, or the end of the faults if that is later.
@@ -106,7 +106,7 @@ func (w *watcher) mayBeDisconnected() bool {
 	silencing := map[int]bool{}
 	for _, e := range w.run.Events {
 		if e.Type == history.Inject {
-			silencing[e.Fault] = effects.Of(e.Of()).DropsConnections && slices.Contains(e.Nodes, w.opened.Node) ||
+			silencing[e.Fault] = rowof.Family(e.Of()).DropsConnections && slices.Contains(e.Nodes, w.opened.Node) ||
 				slices.ContainsFunc(e.Directed(), history.Link.OfClients)
 		}
 		if e.Type == history.Heal && silencing[e.Fault] && e.Time >= w.opened.Invoke {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 // A cut is a period in which a partition certainly blocked some links.
@@ -81,6 +82,7 @@ func restarted(run *history.Run, node string, from, to time.Duration) bool {
 		if e.Time < from || to < e.Time-e.Took || !slices.Contains(e.Nodes, node) {
 			return false
 		}
-		return e.Type == history.Crash || e.Type == history.Inject && len(e.Links) == 0 && e.Clock == nil && e.Family != history.FamilyPause.Name
+		hitsNode := e.Type == history.Inject && len(e.Links) == 0 && e.Clock == nil
+		return e.Type == history.Crash || hitsNode && !rowof.Family(e.Of()).Freezes()
 	})
 }

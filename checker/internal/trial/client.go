@@ -8,9 +8,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 const (
@@ -93,7 +93,7 @@ func downtimesOf(run *history.Run) downtimes {
 			continue
 		}
 		whole := e.Processes == "" && e.Shape != marks.StalledGoroutine
-		stops := whole && effects.Of(e.Of()).Halts
+		stops := whole && rowof.Family(e.Of()).Halts
 		for _, node := range e.Nodes {
 			from, wasDown := since[node]
 			delete(since, node) // Any other action may have started the node at an unknown time.

@@ -13,8 +13,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 // Coverage returns a row for each fault family of the run, followed by one for leader changes.
@@ -136,15 +137,15 @@ func (f *familyCoverage) conclude() {
 	for counter, n := range f.effects {
 		f.Counts[string(counter)] = n
 	}
-	switch family := f.injects[0].Of(); {
-	case family.On == history.OnLinks:
-		f.coverLinks(family)
-	case family.On == history.OnClocks:
+	switch row := rowof.Family(f.injects[0].Of()); {
+	case row.On == family.OnLinks:
+		f.coverLinks(row)
+	case row.On == family.OnClocks:
 		f.coverClocks()
-	case family.OnDisks():
-		f.coverDisks(family)
+	case row.OnDisks():
+		f.coverDisks(row)
 	default:
-		f.coverNodes(family)
+		f.coverNodes(row)
 	}
 }
 
@@ -184,21 +185,17 @@ func (f *familyCoverage) unreachable(detail, advice string) {
 	f.Reach, f.Detail, f.Advice = counts.Unreachable, detail, advice
 }
 
-func (f *familyCoverage) coverLinks(family history.Family) {
-	noun, verb := "packet", "affected"
+func (f *familyCoverage) coverLinks(row *family.Row) {
+	noun, verb := "packet", cmp.Or(row.Counted, "affected")
 	switch {
-	case family.Is(history.FamilyLostReply):
+	case row.LosesReply:
 		f.Reach, f.Counts["lost_replies"] = counts.Reached, int64(f.Faults)
 		f.Detail = "discarded the reply on " + plural.Count(f.Faults, "connection")
 		return
 	case !slices.ContainsFunc(f.injects, func(e history.Event) bool { return e.Write == nil }):
 		noun, verb = "write", "lost or held back on single connections"
-	case family.Cuts:
+	case row.Cuts:
 		verb = "blocked"
-	case family.Name == history.FamilyLatency.Name, family.Name == history.FamilySlow.Name:
-		verb = "delayed"
-	case family.Name == history.FamilyLoss.Name, family.Name == history.FamilyFlaky.Name:
-		verb = "sent over lossy links"
 	}
 	f.measured(noun, verb, history.Packets, history.ClientPackets)
 
@@ -228,7 +225,7 @@ func (f *familyCoverage) coverClocks() {
 	}
 }
 
-func (f *familyCoverage) coverDisks(family history.Family) {
+func (f *familyCoverage) coverDisks(row *family.Row) {
 	writes, counted := f.total.Counts[history.DiskWrites]
 	if !counted {
 		f.Reach, f.Detail = counts.Unobservable, "writes were not counted"
@@ -236,7 +233,7 @@ func (f *familyCoverage) coverDisks(family history.Family) {
 	}
 	syncs := f.total.Counts[history.DiskSyncs]
 	f.Counts[string(history.DiskWrites)], f.Counts[string(history.DiskSyncs)] = writes, syncs
-	switch effect := family.DiskEffect(); effect {
+	switch effect := history.Counter(row.DiskEffect); effect {
 	case history.BytesDropped:
 		f.measured("byte", "dropped", effect)
 	case history.BitsFlipped:
@@ -247,17 +244,17 @@ func (f *familyCoverage) coverDisks(family history.Family) {
 		f.measured("sync", "delayed", effect)
 	}
 	f.Detail = strings.TrimSuffix(fmt.Sprintf("%s and %s seen, %s", plural.Count(writes, "write"), plural.Count(syncs, "sync"), f.Detail), ", ")
-	if family.Ends { // a system that syncs everything has nothing to drop, and was still tested
+	if row.Ends { // a system that syncs everything has nothing to drop, and was still tested
 		f.Reach = counts.Reached
 	}
 
 	manifest := f.run.Manifest
-	onlySyncs := family.Name == history.FamilySlowDisk.Name ||
+	onlySyncs := row.DiskEffect == family.DelayedSyncs ||
 		!slices.ContainsFunc(f.injects, func(e history.Event) bool { return e.Mode != string(cluster.SyncErrors) })
 	switch {
 	case len(f.total.Outside) > 0:
 		f.unreachable(fmt.Sprintf("the %s world cannot put %s on the faulted disk", manifest.World, strings.Join(f.total.Outside, ", ")), diskAdvice(manifest))
-	case (effects.Of(family).LosesUnsyncedData || effects.Of(family).Empties) && f.firstLoss <= f.injects[len(f.injects)-1].Time:
+	case (row.LosesUnsyncedData || row.Empties) && f.firstLoss <= f.injects[len(f.injects)-1].Time:
 		// The nodes lost what they kept in memory, so an unused disk does not mean that the fault missed them.
 	case f.total.NoData && len(f.total.OtherFiles) > 0:
 		f.unreachable("the faulted disk saw no writes except to "+strings.Join(f.total.OtherFiles, ", "), diskAdvice(manifest))
@@ -270,26 +267,16 @@ func (f *familyCoverage) coverDisks(family history.Family) {
 	}
 }
 
-func (f *familyCoverage) coverNodes(family history.Family) {
+func (f *familyCoverage) coverNodes(row *family.Row) {
 	nodes := xslices.Sum(f.injects, func(e history.Event) int64 { return int64(len(e.Nodes)) })
 	f.Reach, f.Counts["nodes"] = counts.Reached, nodes
-	if f.injects[0].Activity != nil {
-		f.coverMaintenance(family, nodes)
-		return
-	}
-	if family.Is(history.FamilyNewIP) {
-		f.Detail = plural.Count(nodes, "node") + " restarted with a new IP address"
-		return
-	}
-	switch family.Name {
-	case history.FamilyKill.Name:
-		f.Detail = plural.Count(nodes, "node") + " killed"
-	case history.FamilyPause.Name:
-		f.Detail = plural.Count(nodes, "node") + " paused"
-	case history.FamilyUpgrade.Name:
-		f.Detail = plural.Count(nodes, "node") + " restarted with another version"
-	case history.FamilyMembers.Name:
-		f.Detail = plural.Count(int64(f.Faults), "membership change")
+	switch {
+	case f.injects[0].Activity != nil:
+		f.coverMaintenance(row, nodes)
+	case row.Counted != "":
+		f.Detail = plural.Count(nodes, "node") + " " + row.Counted
+	case row.On == family.OnMembers:
+		f.Detail = plural.Count(int64(f.Faults), row.Noun)
 	default:
 		f.Reach, f.Detail = counts.Unobservable, "applied to "+plural.Count(nodes, "node")
 	}

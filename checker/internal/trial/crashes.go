@@ -8,9 +8,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
@@ -32,7 +32,7 @@ func crashes(run *history.Run, ended exits) []anomaly.Violation {
 func neverBack(run *history.Run, crash history.Event) bool {
 	node, lost := crash.Nodes[0], history.Never
 	for _, e := range run.Events {
-		if e.Type == history.Inject && effects.Of(e.Of()).LosesUnsyncedData && e.Time <= crash.Time && slices.Contains(e.Nodes, node) {
+		if e.Type == history.Inject && rowof.Family(e.Of()).LosesUnsyncedData && e.Time <= crash.Time && slices.Contains(e.Nodes, node) {
 			lost = e.Time
 		}
 	}
@@ -84,7 +84,7 @@ func excused(run *history.Run, e history.Event) bool {
 }
 
 // stays: what the fault did to its nodes' files is not undone.
-func stays(f incident.Incident) bool { return effects.Of(f.Of()).Damages }
+func stays(f incident.Incident) bool { return rowof.Family(f.Of()).Damages() }
 
 // forbiddenLines are the lines in logs that match the target's patterns.
 func forbiddenLines(run *history.Run) []anomaly.Violation {

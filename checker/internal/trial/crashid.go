@@ -7,9 +7,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 // alike groups crashes by their node, and then by their signature.
@@ -41,7 +41,7 @@ func crashID(run *history.Run, crash history.Event) identity.ID {
 			continue
 		}
 		id.Needs = []identity.Kind{identity.Restart}
-		if effects.Of(e.Of()).Recreates {
+		if rowof.Family(e.Of()).Recreates {
 			id.Needs = []identity.Kind{identity.KindOf(e.Family)}
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 // maxProbeViolations bounds the violations of each anomaly that the probes report.
@@ -259,6 +259,6 @@ func damagedBy(run *history.Run, node string, at time.Duration) bool {
 // wipedBetween reports whether the node was down for a wipe at some time in the period.
 func wipedBetween(run *history.Run, node string, from, to time.Duration) bool {
 	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, to), func(f incident.Incident) bool {
-		return effects.Of(f.Of()).Empties && slices.Contains(f.Nodes, node) && f.End > from
+		return rowof.Family(f.Of()).Empties && slices.Contains(f.Nodes, node) && f.End > from
 	})
 }

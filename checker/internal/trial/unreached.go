@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // Unreached checks the families that could not reach the system. It returns why the first such
@@ -25,6 +26,8 @@ func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warni
 	for _, f := range families {
 		var reason string
 		var required bool
+		// The default faults must work in worlds that lack one of them.
+		demanded := asked[f.Name].Named && !family.Named(f.Name).Default
 		switch {
 		case f.Reach == counts.Unreachable:
 			reason = fmt.Sprintf("The %s faults could not reach the system: %s. %s", f.Name, f.Detail, f.Advice)
@@ -33,7 +36,7 @@ func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warni
 			if run.Manifest.Replayed {
 				required = f.misconfigured && f.total.Bypass != ""
 			}
-		case f.Reach == counts.NotInjected && f.unsupported && asked[f.Name].Named && !slices.Contains(defaultFamilies, f.Name):
+		case f.Reach == counts.NotInjected && f.unsupported && demanded:
 			reason = fmt.Sprintf("No %s fault can be injected: %s. Fix that, or remove %[1]s from %[3]s.", f.Name, strings.TrimSuffix(f.Detail, "."), faultsSetting(run.Manifest))
 			required = true
 		default:
@@ -47,10 +50,6 @@ func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warni
 	}
 	return vacuous, warnings
 }
-
-// defaultFamilies are those of the command's default nemesis, which must work in worlds
-// that lack one of them.
-var defaultFamilies = []string{"partition", "kill", "pause"}
 
 const syncAdvice = "Configure the system to sync, or use powerloss to see what it loses."
 

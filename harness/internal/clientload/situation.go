@@ -1,15 +1,16 @@
 package clientload
 
 import (
-	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/record/incident"
+
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 // A Situation is the current phase and the state of the faults. Its methods may be called concurrently.
@@ -38,7 +39,7 @@ func (s *Situation) Note(event history.Event, now time.Duration) {
 		event.Time = now
 		s.clocks = append(s.clocks, event)
 	}
-	if event.Type == history.Inject && effects.Of(event.Of()).Damages {
+	if event.Type == history.Inject && rowof.Family(event.Of()).Damages() {
 		s.damaged = append(s.damaged, event.Nodes...)
 	}
 	switch {

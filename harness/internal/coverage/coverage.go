@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/paths"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -96,18 +97,19 @@ func affected(inject history.Event, before, after *cluster.Activity) map[history
 		}
 	}
 	family := inject.Of()
+	losesUnsynced := rowof.Family(family).LosesUnsyncedData
 	for _, node := range inject.Nodes {
 		if usage, observed := after.Clocks[node]; observed && family.On == history.OnClocks {
 			counts[history.ClockReads] += usage.Faulted - before.Clocks[node].Faulted
 		}
 		if usage, observed := after.Disks[node]; observed && family.DiskEffect() != "" {
 			counts[family.DiskEffect()] += diskCounts(usage.Sub(before.Disks[node].DiskActivity))[family.DiskEffect()]
-			if lost := usage.CommittedNamesLost - before.Disks[node].CommittedNamesLost; lost > 0 && family.Name == history.FamilyPowerLoss.Name {
+			if lost := usage.CommittedNamesLost - before.Disks[node].CommittedNamesLost; lost > 0 && losesUnsynced {
 				counts[history.CommittedNamesLost] += lost
 			}
 		}
 	}
-	if family.Name == history.FamilyEIO.Name && inject.Shape == sites.FailedCall { // which never reached the disk
+	if family.DiskEffect() == history.FailedCalls && inject.Shape == sites.FailedCall { // which never reached the disk
 		counts[history.FailedCalls]++
 	}
 	return counts
@@ -115,7 +117,7 @@ func affected(inject history.Event, before, after *cluster.Activity) map[history
 
 // lost describes what a fault has discarded, if it is a power loss.
 func lost(inject history.Event, after *cluster.Activity) (sentences []string) {
-	if inject.Family != history.FamilyPowerLoss.Name {
+	if !rowof.Family(inject.Of()).LosesUnsyncedData {
 		return nil
 	}
 	for _, node := range inject.Nodes {

@@ -8,8 +8,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 const (
@@ -156,7 +156,7 @@ func decisiveOperations(run *history.Run, v anomaly.Violation) (operations []his
 func (f *Fault) relate(decisive []history.Operation) {
 	family, from := f.Of(), decisive[0].Invoke
 	f.distance, f.gap = from-min(f.End, from), history.Never
-	damages := len(f.Lost) > 0 || effects.Of(family).LosesSyncedData
+	damages := len(f.Lost) > 0 || rowof.Family(family).LosesSyncedData()
 	f.destroys = damages && len(decisive) > 1 && f.Begin >= from
 	if f.destroys {
 		f.Linked, f.gap = true, f.Begin-from // the first one has the best chance to find the update unsynced

@@ -11,9 +11,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
@@ -55,7 +55,7 @@ func persistenceAdvice(run *history.Run, v anomaly.Violation) string {
 		first, last = min(first, o.Invoke), max(last, o.Invoke)
 	}
 	for _, f := range incident.Until(run.Events, last) {
-		restarted := effects.Of(f.Of()).Restarts && slices.ContainsFunc(f.Nodes, t.IsDependency)
+		restarted := rowof.Family(f.Of()).Restarts() && slices.ContainsFunc(f.Nodes, t.IsDependency)
 		if restarted && first < f.End && f.End < last {
 			return fmt.Sprintf("the dependency %s restarted at %s, between these operations; if it stores this data, check that it persists it in the node's data directory or a volume",
 				cmp.Or(f.Role, f.Nodes[0]), incident.Seconds(f.Begin))

@@ -8,10 +8,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/requested"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -36,7 +36,7 @@ func clockRequest(t harness.Trial) (included, named bool) {
 		return false, false
 	}
 	families := schedule.Requested().Families()
-	named = slices.ContainsFunc(families, func(f requested.Family) bool { return f.Name == history.FamilyClock.Name })
+	named = slices.ContainsFunc(families, func(f requested.Family) bool { return family.Named(f.Name).On == family.OnClocks })
 	if named && len(families) == 1 { // The compared trial is that case.
 		return false, true
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -38,7 +39,15 @@ var descriptor = regexp.MustCompile(`(?m)^descriptor (\d+) \[opened by (.*)\]$`)
 func (s *search) checkLeaks(ctx context.Context, totals *tally, mustSurvive bool) error {
 	defer live.To(s.options.Progress).Time("looking for leaks", "%.0f s so far …")()
 	r := &totals.Result
-	faults := xslices.Filter([]string{"partition", "pause", "kill:n1"}, func(f string) bool { return r.Faults[strings.TrimSuffix(f, ":n1")] > 0 })
+	var faults []string
+	add := func(row *family.Row, victims string) {
+		if r.Faults[row.Name] > 0 {
+			faults = append(faults, row.Name+victims)
+		}
+	}
+	add(family.Partition, "")
+	add(family.Pause, "")
+	add(family.Kill, ":n1")
 	if len(faults) == 0 {
 		return nil
 	}

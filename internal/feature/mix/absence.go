@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 )
 
 // simulatedAbsences outlast what systems keep for a node that is away, such as hints and tombstones.
@@ -119,7 +120,7 @@ func (list faults) changed(change func(fault) fault) (changed faults) {
 
 // withoutJumps makes a clock of the default mix drift, because one that jumps ahead expires tombstones at once.
 func withoutJumps(f fault) fault {
-	if f.family == "clock" && slices.ContainsFunc(clockWords, func(w option[string]) bool { return named(w.value).shape == f.shape }) {
+	if f.skewsClocks() && slices.ContainsFunc(wordsFor(family.WrongClock), func(w option[fault]) bool { return w.value.shape == f.shape }) {
 		f.mode = "drift"
 	}
 	return f

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/triggers"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -40,8 +41,17 @@ func (f fault) waiting(after time.Duration, trigger string) fault {
 	return f
 }
 
+// row returns what is known about the fault's family.
+func (f fault) row() *family.Row { return family.Named(f.family) }
+
 // restarts reports whether the victims lose their memory.
-func (f fault) restarts() bool { return f.family == "kill" || f.family == "powerloss" }
+func (f fault) restarts() bool { return f.row().Crashes() }
+
+func (f fault) losesUnsyncedData() bool { return f.row().LosesUnsyncedData }
+func (f fault) failsSyncs() bool        { return f.row().FailsSyncs }
+func (f fault) isGraceful() bool        { return f.row().Graceful }
+func (f fault) skewsClocks() bool       { return f.row().On == family.OnClocks }
+func (f fault) changesMembers() bool    { return f.row().On == family.OnMembers }
 
 // hitsQuorum reports whether no quorum is left to serve during the fault.
 func (f fault) hitsQuorum() bool {
@@ -92,12 +102,16 @@ func (list *faults) add(f fault) {
 // pages that are not on the disk, and that a power loss then takes away. Only O_DIRECT or rewriting all recovered data
 // avoids that, so a hunt does not demand it.
 func (list faults) allow(f fault) bool {
-	return (f.family != "eio" || !list.has("powerloss")) && (f.family != "powerloss" || !list.has("eio"))
+	switch {
+	case f.failsSyncs():
+		return !list.has(fault.losesUnsyncedData)
+	case f.losesUnsyncedData():
+		return !list.has(fault.failsSyncs)
+	}
+	return true
 }
 
-func (list faults) has(family string) bool {
-	return slices.ContainsFunc(list, func(f fault) bool { return f.family == family })
-}
+func (list faults) has(property func(fault) bool) bool { return slices.ContainsFunc(list, property) }
 
 func (list faults) siteTriggers() int {
 	return xslices.Count(list, func(f fault) bool { return f.point != sites.Point{} })

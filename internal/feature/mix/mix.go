@@ -208,7 +208,7 @@ func (m *Mix) Draw(ctx context.Context, index, seed uint64) (spec.Trial, error) 
 	}
 	m.keepTombstones(&p)
 	m.outlastStaleness(d, &p)
-	p.posix = m.posix && p.faults.has("powerloss") && (m.policy(p.Workload).POSIX() || !learned.failsPOSIX) && deal(d, "posix", []option[bool]{{true, 3}, {false, 1}})
+	p.posix = m.posix && p.faults.has(fault.losesUnsyncedData) && (m.policy(p.Workload).POSIX() || !learned.failsPOSIX) && deal(d, "posix", []option[bool]{{true, 3}, {false, 1}})
 	return m.finish(d, p), nil
 }
 
@@ -223,14 +223,14 @@ func (m *Mix) finish(d *draw, p plan) spec.Trial {
 		f.ifSupported = slices.Contains(m.request.optional, f.family)
 		return f
 	})
-	if p.faults.has("clock") {
+	if p.faults.has(fault.skewsClocks) {
 		p.faults = append(p.faults, m.request.skewLimit()...)
 	}
 	p.Nemesis = p.faults.String()
 	if p.posix {
 		onExt4 := p.Nemesis
 		p.Nemesis = faults(xslices.Map(p.faults, func(f fault) fault {
-			if f.family == "powerloss" {
+			if f.losesUnsyncedData() {
 				f.mode = string(cluster.POSIX)
 			}
 			return f

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -111,8 +112,9 @@ func TestEverythingSupportedIsDrawn(t *testing.T) {
 	trials := drawAll(t, c, 6000, 1, nil)
 	wantPossible(t, c, trials)
 	present := []string{"flush:writer", `@log:"votes, \x22yes\x22$"`, "--nodes 4", "--duration 30s", "--rate 1000", "--sync-time", "--set ", "--workload queue", "liveness", "kill:n2:for=", "stop:rolling", "transfer:every=", "snapshot:one"}
-	for _, w := range slices.Concat(outageWords, degraderWords, clockWords, holdWords, memberWords, simulatedMemberWords, triggeredWords) {
-		present = append(present, w.value)
+	for _, w := range wordsFor(family.Outage, family.Degradation, family.ClientDegradation, family.WrongClock, family.Hold,
+		family.MemberChange, family.SimulatedMemberChange, family.Triggered) {
+		present = append(present, w.value.String())
 	}
 	wantDrawn(t, trials, present, []string{"wipe", "atomic-commit", "bitflip", "eio", "upgrade", "compact", "defrag", "posix"})
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // A pattern adds faults, and may ask for a load, that suit one class of bugs. Such bugs need several conditions at
@@ -335,7 +337,7 @@ func (s *schedule) holdMessage() {
 	if usually(s.random) {
 		f.quiet = span{60 * ms, 250 * ms}.choose(s.random)
 	}
-	if f.family == "loss" {
+	if f.mode == sites.Cut {
 		length = span{}
 	} else if s.knowsLeader && !usually(s.random) {
 		length, f.failover = span{1000 * ms, 3000 * ms}, span{10 * ms, 300 * ms}.choose(s.random)
@@ -355,9 +357,9 @@ func (s *schedule) restart() {
 // maintain adds one or two kinds of maintenance.
 func (s *schedule) maintain() {
 	for range 1 + s.random.IntN(2) {
-		if f := s.choose(maintenance); f.family != "stop" {
+		if f := s.choose(maintenance); !f.isGraceful() {
 			s.repeat(f, span{}, span{150 * ms, 1500 * ms})
-		} else if !s.words.has("stop") {
+		} else if !s.words.has(fault.isGraceful) {
 			s.repeat(f, span{10 * ms, 600 * ms}, span{1500 * ms, 4000 * ms})
 		}
 	}

@@ -3,10 +3,10 @@ package mix
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/requested"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -53,7 +53,7 @@ func requestedFaults(c Config, fixed spec.Trial) (r request) {
 func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 	all := newVocabulary(ctx, c, size)
 	known := slices.Concat(all[outages], all[degraders], all[clocks], all[members], all[betweenRoles])
-	optional := strings.Split(spec.DefaultNemesis, ",") // which a trial may skip and still pass
+	optional := family.Names(func(row *family.Row) bool { return row.Default }) // which a trial may skip and still pass
 	if r.asked.All {
 		optional = allFamilies()
 	}
@@ -91,8 +91,7 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 
 // allFamilies returns the built-in families that "all" stands for.
 func allFamilies() []string {
-	all, _ := nemesis.Parse("all", 0) // which is valid
-	return xslices.Map(all.(nemesis.Schedule).Requested().Words, func(word requested.Word) string { return word.Name })
+	return family.Names(func(row *family.Row) bool { return !row.ByName })
 }
 
 // drawRequested chooses the faults of a seed that keeps the request's words. Some seeds inject
@@ -114,7 +113,7 @@ func (s *schedule) drawMixed(d *draw, r request) {
 	}
 	// A wrong clock matters together with other faults and takes no time from them, so every seed has one.
 	s.draw(d)
-	if slices.Contains(r.required, "clock") && !s.words.has("clock") {
+	if r.requires(fault.skewsClocks) && !s.words.has(fault.skewsClocks) {
 		if s.ordersByClock {
 			s.driftClocks()
 		} else {
@@ -122,9 +121,14 @@ func (s *schedule) drawMixed(d *draw, r request) {
 		}
 	}
 	// In real time, the default mix rarely changes members because that is slow. This user asked for it.
-	if s.untimed && slices.Contains(r.required, "members") && !s.words.has("members") {
+	if s.untimed && r.requires(fault.changesMembers) && !s.words.has(fault.changesMembers) {
 		s.words.add(named("members"))
 	}
+}
+
+// requires reports whether a required family has a property.
+func (r request) requires(property func(fault) bool) bool {
+	return slices.ContainsFunc(r.required, func(name string) bool { return property(fault{family: name}) })
 }
 
 // ChoosesVictims reports whether seeds may inject any variant of the families that they use.

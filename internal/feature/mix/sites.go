@@ -174,7 +174,7 @@ func (k knownSite) aim(random *rand.Rand, f fault, duration time.Duration, count
 		f.length = span{2 * ms, max(duration/4, 10*ms)}.choose(random)
 		f.every = max(span{duration / 40, duration / 4}.choose(random), f.length*time.Duration(2+count/2))
 	}
-	if f.family == "loss" { // a cut is over at once
+	if f.mode == sites.Cut { // a cut is over at once
 		f.length = 0
 	}
 	f.every, f.point = rounded(f.every), pointAt(k.Site)

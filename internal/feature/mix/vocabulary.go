@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/triggers"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -42,44 +43,24 @@ type word struct {
 	nodes int
 }
 
-var (
-	outageWords = []option[string]{
-		{"partition", 14}, {"partition:leader", 10}, {"partition:leader-minority", 6}, {"partition:leader-mute", 3}, {"partition:leader-deaf", 3},
-		{"partition:one", 4}, {"partition:follower", 4}, {"partition:majority-minority", 2}, {"partition:halves", 3}, {"partition:bridge", 2},
-		{"partition:majorities-ring", 3}, {"partition:one-way", 1}, {"partition:isolated", 1}, {"partition:link", 5}, {"partition:link-one-way", 5},
-		{"kill", 5}, {"kill:one", 5}, {"kill:leader", 4}, {"kill:follower", 2}, {"kill:majority", 2}, {"kill:all", 4},
-		{"pause", 4}, {"pause:leader", 5}, {"pause:one", 2}, {"pause:all", 1},
-		{"powerloss", 4}, {"powerloss:one", 5}, {"powerloss:leader", 2}, {"powerloss:majority", 4}, {"powerloss:all", 7},
+// wordsFor returns what the table of families lists for some purposes.
+func wordsFor(purposes ...family.Purpose) (words []option[fault]) {
+	for _, purpose := range purposes {
+		for _, row := range family.All {
+			for _, variant := range row.Hunts[purpose] {
+				words = append(words, option[fault]{fault{family: row.Name, shape: variant.Shape, mode: variant.Mode}, variant.Weight})
+			}
+		}
 	}
-	degraderWords = []option[string]{
-		{"latency", 5}, {"latency:all", 2}, {"latency:one", 3}, {"loss", 4}, {"loss:all", 3}, {"flaky", 3}, {"slow", 2},
-		{"slowdisk", 4}, {"slowdisk:all", 1}, {"partition:clients", 1}, {"latency:clients", 1},
-	}
-	clockWords = []option[string]{{"clock", 1}, {"clock:all", 2}, {"clock:all:jump", 3}}
-	holdWords  = []option[string]{
-		{"latency:all:stall", 8}, {"latency:leader-out:stall", 1}, {"latency:leader-in:stall", 1}, {"loss:all:cut", 2}, {"loss:leader-in:cut", 1},
-	}
-	diskWords        = []option[string]{{"eio:one", 1}, {"enospc:one", 1}}
-	maintenanceWords = []option[string]{
-		{"stop", 3}, {"stop:one", 2}, {"stop:leader", 3}, {"stop:all", 2}, {"stop:rolling", 4}, {"transfer", 14},
-		{"snapshot", 4}, {"snapshot:one", 3}, {"snapshot:all", 1}, {"compact", 4}, {"compact:one", 6},
-		{"defrag", 4}, {"defrag:one", 3}, {"defrag:all", 1}, {"admin", 4}, {"admin:one", 6},
-	}
-	memberWords = []option[string]{
-		{"members", 6}, {"members:leader", 5}, {"members:grow", 1}, {"members:shrink", 1}, {"members:replace", 1}, {"members:renew", 1},
-	}
-	// A real system may start a joining node with the list of members, which a concurrent change outdates.
-	simulatedMemberWords = []option[string]{
-		{"members:swap", 2}, {"members:grow-two", 2}, {"members:shrink-two", 2},
-		{"members:try-grow", 2}, {"members:try-shrink", 2},
-	}
-	triggeredWords = []option[string]{
-		{"partition:writer", 10}, {"partition:writer-minority", 3}, {"partition:writer-mute", 2}, {"partition:writer-deaf", 2},
-		{"partition:halves", 1}, {"partition:majority-minority", 2}, {"partition:link", 1}, {"partition:leader", 2},
-		{"pause:writer", 4}, {"kill:writer", 4}, {"kill:one", 3}, {"kill:leader", 1}, {"kill:all", 2},
-		{"powerloss:writer", 6}, {"powerloss:one", 4}, {"powerloss:majority", 1}, {"powerloss:all", 3},
-	}
-)
+	return words
+}
+
+// triggeredWords returns the outages for log triggers. Those that keep their victims running come first.
+func triggeredWords() []option[fault] {
+	all := wordsFor(family.Triggered)
+	ends := func(w option[fault]) bool { return w.value.row().Ends }
+	return slices.Concat(slices.DeleteFunc(slices.Clone(all), ends), xslices.Filter(all, ends))
+}
 
 // customFamilyWeight is that of each custom family among the outages, and half of it among the triggered faults.
 const customFamilyWeight = 20
@@ -92,44 +73,46 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	if size == 0 {
 		sizes = []int{1, 3, 4, 5}
 	}
-	supported := func(texts []option[string], suffix string) (words []option[word]) {
+	supported := func(texts []option[fault], suffix string) (words []option[word]) {
 		for _, text := range texts {
-			faults, err := nemesis.Parse(text.value+suffix, 0, c.Families...)
+			faults, err := nemesis.Parse(text.value.String()+suffix, 0, c.Families...)
 			if err != nil {
 				continue // a custom family need not have the writer variant
 			}
 			i := slices.IndexFunc(sizes, func(n int) bool { return faults.Possible(ctx, world, cluster.Names(n), nil) == nil })
 			if i >= 0 {
-				words = append(words, option[word]{word{named(text.value), sizes[i]}, text.weight})
+				words = append(words, option[word]{word{text.value, sizes[i]}, text.weight})
 			}
 		}
 		return words
 	}
-	down, afterLine, routine := slices.Clone(outageWords), slices.Clone(triggeredWords), slices.Clone(maintenanceWords)
-	for _, family := range c.Families {
-		routine = slices.DeleteFunc(routine, func(w option[string]) bool { return named(w.value).family == family.Name })
-		if !family.ByName {
-			down = append(down, option[string]{family.Name, customFamilyWeight})
-			afterLine = append(afterLine, option[string]{family.Name + ":writer", customFamilyWeight / 2})
+	down, afterLine, routine := wordsFor(family.Outage), triggeredWords(), wordsFor(family.Routine)
+	for _, custom := range c.Families {
+		routine = slices.DeleteFunc(routine, func(w option[fault]) bool { return w.value.family == custom.Name })
+		if !custom.ByName {
+			down = append(down, option[fault]{fault{family: custom.Name}, customFamilyWeight})
+			afterLine = append(afterLine, option[fault]{fault{family: custom.Name, shape: "writer"}, customFamilyWeight / 2})
 		}
 	}
 	v := vocabulary{
-		outages: supported(down, ""), degraders: supported(degraderWords, ""), clocks: supported(clockWords, ""), members: supported(memberWords, ""),
-		triggered: supported(afterLine, triggers.Suffix(".")), maintenance: supported(routine, ""), upgrades: supported([]option[string]{{"upgrade", 1}}, ""),
-		holds: supported(holdWords, ""), noFaults: {{}},
+		outages: supported(down, ""), degraders: supported(wordsFor(family.Degradation, family.ClientDegradation), ""), clocks: supported(wordsFor(family.WrongClock), ""), members: supported(wordsFor(family.MemberChange), ""),
+		triggered: supported(afterLine, triggers.Suffix(".")), maintenance: supported(routine, ""), upgrades: supported(wordsFor(family.VersionChange), ""),
+		holds: supported(wordsFor(family.Hold), ""), noFaults: {{}},
 	}
-	v[operations] = xslices.Filter(v[maintenance], func(w option[word]) bool { return w.value.family != "stop" })
+	v[operations] = xslices.Filter(v[maintenance], func(w option[word]) bool { return !w.value.row().Graceful })
 	_, virtual := c.Trial.World.(cluster.Virtual)
 	if virtual {
-		v[members] = append(v[members], supported(simulatedMemberWords, "")...)
+		v[members] = append(v[members], supported(wordsFor(family.SimulatedMemberChange), "")...)
 	}
 	if !virtual || programs.Unmodified(c.Trial.Target) { // a Program.Run gets them only by name
-		v[diskErrors] = supported(diskWords, "")
+		v[diskErrors] = supported(wordsFor(family.DiskError), "")
 	}
 	if len(c.Trial.Target.Moments) > 0 {
 		v[namedSteps] = v[triggered]
 	}
-	v[betweenRoles] = supported(roleWords(c.Trial.Target), "")
+	if programs.Groups(c.Trial.Target) != 1 { // The nemesis gives each role its turn.
+		v[betweenRoles] = supported(wordsFor(family.BetweenRoles), "")
+	}
 	if promisesService(c.Trial.Target.Claim) {
 		v[liveness] = []option[word]{{word{named("liveness"), 2}, 1}}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/execution/testlog"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
@@ -86,7 +87,7 @@ func (r Run) cutShort(ended error) bool {
 // mayNeedPOSIX reports whether a trial has not passed, and a power loss may have undone a change of a name that ext4
 // would have kept.
 func (r Run) mayNeedPOSIX() bool {
-	i := slices.IndexFunc(r.Result.Coverage, func(row counts.Coverage) bool { return row.Name == history.FamilyPowerLoss.Name })
+	i := slices.IndexFunc(r.Result.Coverage, func(row counts.Coverage) bool { return family.Named(row.Name).LosesUnsyncedData })
 	if r.Err == nil && r.Result.AsClaimed == checker.AsClaimed || r.Test.Status == testlog.Failed || r.Test.Status == testlog.Skipped {
 		return false
 	}

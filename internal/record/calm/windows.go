@@ -9,9 +9,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
@@ -159,12 +159,12 @@ func absences(run *history.Run, hit func(incident.Incident) []string) (all []abs
 		}
 	}
 	for _, f := range incident.Until(run.Events, history.Never) {
-		nodes, effect := hit(f), effects.Of(f.Of())
+		nodes, row := hit(f), rowof.Family(f.Of())
 		add(f.Begin, f.End, nodes, "a fault was in effect")
 		add(f.End, resumed[f.Fault], nodes, waitsForTCP)
-		if effect.Damages { // The node may refuse to run from then on.
+		if row.Damages() { // The node may refuse to run from then on.
 			add(f.End, history.Never, nodes, "a node's files were damaged")
-		} else if effect.Restarts && f.Over() {
+		} else if row.Restarts() && f.Over() {
 			for _, node := range f.Nodes {
 				add(f.End, listens(node, f.End), nodes, "a node was starting")
 			}

@@ -7,7 +7,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/effects"
+	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 // A Kind is a kind of event: Restart, the name of a fault family, or what happened to a role, as in "db restarted".
@@ -16,35 +17,49 @@ type Kind string
 // Restart is the kind of every event after which a node starts again from its files.
 const Restart Kind = "restart"
 
-// KindOf returns the kind of a fault family. A kill is nothing more than a restart.
-func KindOf(family string) Kind {
-	if family == history.FamilyKill.Name {
+// KindOf returns the kind of the fault family with a name.
+func KindOf(name string) Kind {
+	if family.Named(name).OnlyRestarts {
 		return Restart
 	}
-	return Kind(family)
+	return Kind(name)
 }
 
 // KindsOf returns all kinds that a fault belongs to. A power loss, for example, is also a restart.
-func KindsOf(family history.Family) []Kind {
-	if effects.Of(family).Restarts {
-		return xslices.Distinct([]Kind{KindOf(family.Name), Restart})
+func KindsOf(f history.Family) []Kind {
+	if rowof.Family(f).Restarts() {
+		return xslices.Distinct([]Kind{KindOf(f.Name), Restart})
 	}
-	return []Kind{KindOf(family.Name)}
+	return []Kind{KindOf(f.Name)}
 }
 
 // roleVerbs has what the kinds of events do to a role.
-var roleVerbs = map[Kind]string{Restart: "restarted", "partition": "cut off", "pause": "paused"}
+var roleVerbs = func() map[Kind]string {
+	verbs := map[Kind]string{Restart: "restarted"}
+	for _, row := range family.All {
+		if row.RoleState != "" {
+			verbs[Kind(row.Name)] = row.RoleState
+		}
+	}
+	return verbs
+}()
+
+// atRole returns the kind that an event counts as if it hits a role. Its callers see no difference between a graceful
+// stop and a kill.
+func (k Kind) atRole() Kind {
+	if family.Named(string(k)).Graceful {
+		return Restart
+	}
+	return k
+}
 
 // Of returns the kind that names a fault best.
 func Of(fault history.Event) Kind {
-	general := KindOf(fault.Family)
-	if fault.Family == history.FamilyStop.Name {
-		general = Restart
-	}
-	if verb := roleVerbs[general]; fault.Role != "" && verb != "" && !fault.OnlyClients() {
+	kind := KindOf(fault.Family)
+	if verb := roleVerbs[kind.atRole()]; fault.Role != "" && verb != "" && !fault.OnlyClients() {
 		return Kind(fault.Role + " " + verb)
 	}
-	return KindOf(fault.Family)
+	return kind
 }
 
 // General returns the kind without its role.
@@ -111,18 +126,14 @@ func Include(kinds, needed []Kind) bool {
 }
 
 // OnlyDelays reports whether events of the kind merely change the timing.
-func (k Kind) OnlyDelays() bool {
-	return effects.Of(history.Event{Family: string(k)}.Of()).OnlyDelays
-}
+func (k Kind) OnlyDelays() bool { return family.Named(string(k)).OnlyDelays }
 
 // Essential returns the kinds that should name a finding, in order. It leaves out what another kind implies,
 // and delays beside other events, because the next run with the same bug will be delayed in another way.
 func Essential(kinds []Kind) []Kind {
 	implied := slices.ContainsFunc(kinds, func(k Kind) bool { return len(KindsOf(history.Event{Family: string(k)}.Of())) > 1 })
-	namesRole := func(general Kind) bool {
-		if general == Kind(history.FamilyStop.Name) {
-			general = Restart
-		}
+	namesRole := func(kind Kind) bool {
+		general := kind.atRole()
 		return slices.ContainsFunc(kinds, func(k Kind) bool { return k != general && k.General() == general })
 	}
 	essential := xslices.Filter(kinds, func(k Kind) bool { return !k.OnlyDelays() && (k != Restart || !implied) && !namesRole(k) })

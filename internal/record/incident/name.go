@@ -7,26 +7,20 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 // maxNodes is the number of nodes that String names.
 const maxNodes = 5
-
-// nouns has the names of the families whose own names are not ordinary words for them.
-var nouns = map[string]string{
-	"powerloss": "power loss", "loss": "packet loss", "flaky": "flaky network", "slow": "slow network", "clock": "wrong clock",
-	"eio": "disk error", "enospc": "full disk", "slowdisk": "slow disk", "bitflip": "bit flip", "truncate": "file truncation",
-	"rollback": "disk rollback", "members": "membership change", "transfer": "leadership transfer", "compact": "compaction",
-	"defrag": "defragmentation", "admin": "administrative request", "newip": "address change",
-}
 
 // Noun returns the ordinary words for the kind of fault, such as "power loss".
 func (f Incident) Noun() string {
 	if f.Shape == marks.StalledGoroutine && f.Moment != nil {
 		return "goroutine stall"
 	}
-	if f.Of().Is(history.FamilyLostReply) {
+	if rowof.Family(f.Of()).LosesReply {
 		return "lost reply"
 	}
 	if f.Write != nil && f.Mode == marks.Cut {
@@ -34,12 +28,12 @@ func (f Incident) Noun() string {
 	} else if f.Write != nil {
 		return "late message"
 	}
-	return cmp.Or(nouns[f.Family], f.Family, "fault")
+	return cmp.Or(family.Named(f.Family).Noun, f.Family, "fault")
 }
 
 // String returns a text such as "partition of n2 from 0.600 s to 1.700 s".
 func (f Incident) String() string {
-	text, family := f.Noun(), f.Of()
+	text, row := f.Noun(), rowof.Family(f.Of())
 	if place := f.place(); place != "" {
 		text += " " + place
 	}
@@ -47,7 +41,8 @@ func (f Incident) String() string {
 		text += " on port " + f.Port
 	}
 	detail, _, _ := strings.Cut(" "+f.Detail, " via ") // In a stored event, the rest is how the world did it.
-	text += aside(strings.TrimSpace(detail)) + " " + f.period(family.Ends || family.Instant || f.Write != nil && (f.Mode == marks.Cut || f.Mode == marks.Reset))
+	resetsConnection := f.Write != nil && (f.Mode == marks.Cut || f.Mode == marks.Reset)
+	text += aside(strings.TrimSpace(detail)) + " " + f.period(row.Ends || row.Instant || resetsConnection)
 	if f.Moment != nil && f.Moment.Writer != "" {
 		text += ", when " + f.Moment.String()
 	}
@@ -57,8 +52,8 @@ func (f Incident) String() string {
 func (f Incident) place() string {
 	nodes, links := plural.And(plural.Abridge(slices.Sorted(slices.Values(f.Nodes)), maxNodes)), f.Directed()
 	nodes = f.withRole(nodes)
-	switch family := f.Of(); {
-	case len(links) == 1 && family.Is(history.FamilyLostReply):
+	switch row := rowof.Family(f.Of()); {
+	case len(links) == 1 && row.LosesReply:
 		return "from " + links[0].From + " to " + f.withRole(links[0].To)
 	case len(links) == 1 && f.Role == "":
 		return "from " + links[0].From + " to " + links[0].To
@@ -70,7 +65,7 @@ func (f Incident) place() string {
 		return ""
 	case f.OnlyClients():
 		return "between the clients and " + nodes
-	case family.Cuts || family.Away && !family.Exits && f.Noun() != "goroutine stall":
+	case row.Cuts || row.Away && !row.Exits && f.Noun() != "goroutine stall":
 		return "of " + nodes
 	}
 	return "on " + nodes

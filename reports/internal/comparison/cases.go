@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/failover"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
@@ -92,7 +93,7 @@ func (k caseKey) compare(other caseKey) int {
 	rank := func(k caseKey) []int {
 		return []int{
 			slices.Index([]string{cases.Mixed, wholePhase}, k.role),
-			-slices.Index([]string{history.FamilyKill.Name, history.FamilyPartition.Name}, k.family),
+			-len(family.Named(k.family).DecidingCases),
 			slices.Index([]string{cases.Leader, cases.Follower, cases.Unaimed}, k.role),
 		}
 	}
@@ -107,20 +108,22 @@ func (k caseKey) title() string {
 	case wholePhase:
 		return "whole faults phase"
 	}
-	if k.family == history.FamilyClock.Name {
+	if isOnClocks(k.family) {
 		return "one clock wrong"
 	}
 	victim := k.role
 	if k.role == cases.Unaimed {
 		victim = "nodes"
 	}
-	verbs := map[string]string{"partition": "cut off", "kill": "killed", "pause": "paused", "stop": "stopped", "powerloss": "without power"}
-	title := cmp.Or(k.victims, victim) + " " + cmp.Or(verbs[k.family], "under "+k.family)
+	title := cmp.Or(k.victims, victim) + " " + cmp.Or(family.Named(k.family).State, "under "+k.family)
 	if k.noMajority {
 		title += ", no majority"
 	}
 	return title
 }
+
+// isOnClocks reports whether the name is that of a built-in family of clock faults.
+func isOnClocks(name string) bool { return family.Named(name).On == family.OnClocks }
 
 // measureRuns sets the figures that need the histories, which it reads one at a time.
 func (s *System) measureRuns(runs []view.Cleaned) {

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
@@ -187,11 +188,9 @@ func extent[T cmp.Ordered](values []T, format func(T) string) string {
 }
 
 // decidingCases are those that show how a system trades consistency for availability.
-var decidingCases = []caseKey{
-	{role: cases.Leader, family: history.FamilyPartition.Name},
-	{role: cases.Follower, family: history.FamilyPartition.Name},
-	{role: cases.Leader, family: history.FamilyKill.Name},
-}
+var decidingCases = xslices.FlatMap(family.All, func(row *family.Row) []caseKey {
+	return xslices.Map(row.DecidingCases, func(role string) caseKey { return caseKey{role: role, family: row.Name} })
+})
 
 // untested lists what the runs left out.
 func (s System) untested(runs []view.Cleaned) []string {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
@@ -177,7 +176,7 @@ func (u *Uptime) verb() string {
 func (s System) anomalyClauses() (clauses []string) {
 	lossy := xslices.Find(s.Cases, func(c Case) bool { return c.Lost.Certain > 0 && c.Role != wholePhase })
 	switch {
-	case lossy.Family == history.FamilyClock.Name && s.LostCommits.Count == 0:
+	case isOnClocks(lossy.Family) && s.LostCommits.Count == 0:
 		clauses = append(clauses, "lost writes with a wrong clock")
 	case lossy.LostSeconds.Mean > 0 && !lossy.NoLeader:
 		clauses = append(clauses, "lost "+lossy.lostTime()+" of writes ("+lossy.key().title()+")")

@@ -97,7 +97,7 @@ func (s *System) withoutClockCase(runs []view.Cleaned) []view.Cleaned {
 	if len(others) == 0 {
 		return runs
 	}
-	named := slices.ContainsFunc(others[0].Run.Manifest.RequestedFaults, func(f requested.Family) bool { return f.Name == history.FamilyClock.Name })
+	named := slices.ContainsFunc(others[0].Run.Manifest.RequestedFaults, func(f requested.Family) bool { return isOnClocks(f.Name) })
 	for _, entry := range xslices.Filter(runs, isClockCase) {
 		switch names := entry.Unclean.Result.Unexpected(entry.Unclean.Run.Manifest.Claim); {
 		case entry.Result.AsClaimed != checker.NotAsClaimed:
@@ -113,8 +113,15 @@ func (s *System) withoutClockCase(runs []view.Cleaned) []view.Cleaned {
 
 // missingClockCase returns a line for the list of what was not tested, unless the system had that case.
 func (s System) missingClockCase(runs []view.Cleaned) []string {
-	hadClocks := slices.ContainsFunc(runs, func(e view.Cleaned) bool { return e.Result.Statistics.Faults[history.FamilyClock.Name] > 0 })
-	if len(s.Cases) == 0 || hadClocks || slices.ContainsFunc(s.Cases, func(c Case) bool { return c.Family == history.FamilyClock.Name }) {
+	hadClocks := slices.ContainsFunc(runs, func(e view.Cleaned) bool {
+		for name, count := range e.Result.Statistics.Faults {
+			if count > 0 && isOnClocks(name) {
+				return true
+			}
+		}
+		return false
+	})
+	if len(s.Cases) == 0 || hadClocks || slices.ContainsFunc(s.Cases, func(c Case) bool { return isOnClocks(c.Family) }) {
 		return nil
 	}
 	return []string{"a wrong clock"}

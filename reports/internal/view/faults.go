@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
@@ -24,7 +25,7 @@ type Fault struct {
 	To    time.Duration `json:"to"`
 }
 
-// hues are what has a colour of its own in page.css: the built-in families, and crashes.
+// hues are what has a colour of its own: the built-in families, and crashes.
 // The rest is "other".
 var hues = append(xslices.Map(history.Families, func(f history.Family) string { return f.Name }), crash, other)
 
@@ -43,11 +44,25 @@ func hue(family string) string {
 	return other
 }
 
+// familyColours are rules that define the colour of each family. Those of the other hues are in page.css.
+func familyColours() string {
+	var light, dark strings.Builder
+	for _, row := range family.All {
+		fmt.Fprintf(&light, "--%s: %s; ", row.Name, row.Color.Light)
+		fmt.Fprintf(&dark, "--%s: %s; ", row.Name, row.Color.Dark)
+	}
+	return fmt.Sprintf(":root { %s}\n@media (prefers-color-scheme: dark) { :root { %s} }\n", light.String(), dark.String())
+}
+
 // tints are rules that give what is of a hue its colours, of which the shade is the paler one.
 func tints() string {
 	var b strings.Builder
 	for _, name := range hues {
-		fmt.Fprintf(&b, ":root { --%s-shade: color-mix(in srgb, var(--%[1]s) 16%%, transparent); }\n", name)
+		percent := 16
+		if family.Named(name).On == family.OnClocks { // such faults overlap each other and all the rest
+			percent = 3
+		}
+		fmt.Fprintf(&b, ":root { --%s-shade: color-mix(in srgb, var(--%[1]s) %[2]d%%, transparent); }\n", name, percent)
 		fmt.Fprintf(&b, ".%s { --hue: var(--%[1]s); --tint: var(--%[1]s-shade); }\n", name)
 	}
 	return b.String()

@@ -41,7 +41,7 @@ var pageSource string
 var styleSource string
 
 // Style is the CSS of all pages.
-var Style = template.CSS(styleSource + tints())
+var Style = template.CSS(styleSource + familyColours() + tints())
 
 var pageTemplate = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Parse(pageSource))

@@ -8,8 +8,18 @@ import (
 	"testing"
 )
 
+// themes returns the CSS that has the light colours, and the CSS that has the dark ones.
+func themes() (light, dark string) {
+	for _, style := range []string{familyColours(), styleSource} {
+		before, after, _ := strings.Cut(style, "@media (prefers-color-scheme: dark)")
+		light += before
+		dark += after
+	}
+	return light, dark
+}
+
 func TestCommonFaultsHaveDistinctColours(t *testing.T) {
-	light, dark, _ := strings.Cut(styleSource, "prefers-color-scheme: dark")
+	light, dark := themes()
 	families := []string{"partition", "kill", "pause", "latency", "loss", "clock", "powerloss"}
 	for _, style := range []string{light, dark} {
 		colour := func(family string) []string {

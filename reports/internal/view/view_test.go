@@ -3,7 +3,6 @@ package view
 import (
 	"fmt"
 	"math"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -138,12 +137,8 @@ func TestMoreFaultsThanAreDrawn(t *testing.T) {
 
 // Each family has its colours, in the light and in the dark.
 func TestFamiliesHaveColours(t *testing.T) {
-	page, err := os.ReadFile("page.css")
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, family := range hues {
-		if found := strings.Count(string(page), "--"+family+": #"); found != 2 {
+		if found := strings.Count(string(Style), "--"+family+": #"); found != 2 {
 			t.Errorf("%q is defined %d times", family, found)
 		}
 	}
@@ -191,7 +186,7 @@ func TestContrast(t *testing.T) {
 		}
 		return l
 	}
-	light, dark, _ := strings.Cut(styleSource, "@media")
+	light, dark := themes()
 	dark, _, _ = strings.Cut(dark, "\nbody")
 	for scheme, css := range map[string]string{"light": light, "dark": dark} {
 		colours := map[string]string{}
