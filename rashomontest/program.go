@@ -3,10 +3,7 @@ package rashomontest
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"math"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness"
@@ -35,13 +32,15 @@ func (s System) useCompose(target *harness.Target) (err error) {
 	return err
 }
 
+var errOneProgram = errors.New("a System needs exactly one of Package, Command, Image, Containers and Main, or else Compose")
+
 // validateProgram checks the fields that say how a node runs.
 func (s System) validateProgram(r Role) error {
 	_, attached := s.World.(cluster.Standing)
 	kinds := []bool{r.Package != "", r.Command != "" || r.Image != "", r.Containers != nil, s.Compose != nil, r.Main != nil}
-	switch port := cmp.Or(r.Port, s.Port); {
-	case len(slices.DeleteFunc(kinds, func(set bool) bool { return !set })) != 1:
-		return errors.New("a System needs exactly one of Package, Command, Image, Containers and Main, or else Compose")
+	switch {
+	case xslices.Count(kinds, func(set bool) bool { return set }) > 1:
+		return errOneProgram
 	case s.Compose != nil && (r.Args != nil || r.Env != nil || r.Files != nil || r.Init != nil):
 		return errors.New("System.Args, Env, Files and Init do not apply to Compose; put them in the Compose file")
 	case r.Main != nil && (r.Args != nil || r.Env != nil):
@@ -54,9 +53,7 @@ func (s System) validateProgram(r Role) error {
 		return errors.New("System.SimulatedMemory does not apply to Main")
 	case r.Containers != nil && s.World != nil && s.World.Name() != worldrules.Sim:
 		return errors.New("System.World does not apply to Containers, which run in Docker, unless it is sim.World()")
-	case port < 0 || port > math.MaxUint16:
-		return fmt.Errorf("invalid System.Port %d (want 1 to %d)", port, math.MaxUint16)
-	case port != 0 && r.Image == "" && r.Containers == nil:
+	case r.Port != 0 && r.Image == "" && r.Containers == nil:
 		return errors.New("System.Port applies only to Image and Containers; other nodes must serve on Node.Listen")
 	}
 	return nil
@@ -64,7 +61,7 @@ func (s System) validateProgram(r Role) error {
 
 // name returns the Name, or else the last element of the package, command or image, without a version.
 func (s System) name() string {
-	front := s.role(cmp.Or(s.describe().Topology(0).Serving...))
+	front := s.role(cmp.Or(s.describeRoles().Topology(0).Serving...))
 	source, _, _ := strings.Cut(cmp.Or(front.Package, front.Image, front.Command), "@")
 	name, _, _ := strings.Cut(path.Base(source), ":")
 	if major, isVersion := strings.CutPrefix(name, "v"); isVersion && major != "" && strings.Trim(major, "0123456789") == "" {
@@ -76,7 +73,7 @@ func (s System) name() string {
 // world returns the world that the system names, or in which testcontainers describes its nodes, or nil.
 func (s System) world(roles description.System) (world cluster.World) {
 	byRole := map[string]cluster.World{}
-	for _, r := range roles {
+	for _, r := range roles.Roles {
 		if containers := s.role(r.Name).Containers; containers != nil {
 			world = containers(nodeAt)
 			byRole[r.Name] = world

@@ -1,15 +1,11 @@
 package rashomontest
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
 )
@@ -61,67 +57,40 @@ type Role struct {
 	Leader func(ctx context.Context, address string) (leads bool, err error)
 }
 
-func (r Role) hasProgram() bool {
-	return r.Package+r.Command+r.Image != "" || r.Containers != nil || r.Main != nil
+// inherit adds the system's fields to a role's.
+func (s System) inherit(r *Role) description.Settings {
+	return description.Inherit(
+		description.Program("Package", &r.Package, s.Package),
+		description.Program("Command", &r.Command, s.Command),
+		description.Program("Image", &r.Image, s.Image),
+		description.Program("Containers", &r.Containers, s.Containers),
+		description.Program("Main", &r.Main, s.Main),
+		description.OfProgram("Args", &r.Args, s.Args),
+		description.OfProgram("Env", &r.Env, s.Env),
+		description.OfProgram("Files", &r.Files, s.Files),
+		description.OfProgram("Init", &r.Init, s.Init),
+		description.Common("Port", &r.Port, s.Port),
+	)
 }
 
 // role returns a role with what it inherits. A system that declares none has one without a name.
 func (s System) role(name string) Role {
 	r := xslices.Find(s.Roles, func(r Role) bool { return r.Name == name })
-	own := r.hasProgram()
-	if !own {
-		r.Package, r.Command, r.Image, r.Containers, r.Main = s.Package, s.Command, s.Image, s.Containers, s.Main
-	}
-	description.Inherit(&r.Args, s.Args, own)
-	description.Inherit(&r.Env, s.Env, own)
-	description.Inherit(&r.Files, s.Files, own)
-	description.Inherit(&r.Init, s.Init, own)
+	s.inherit(&r)
 	return r
 }
 
-func (s System) describe() description.System { return description.Each(s.Roles, s.describeRole) }
-
-func (s System) describeRole(r Role) description.Role {
-	r = s.role(r.Name)
-	role := description.Role{
-		Role: harness.Role{Name: r.Name, Serves: r.Serves, Dependency: r.Dependency, Port: r.Port}, Nodes: r.Nodes,
-		Package: r.Package != "", Main: r.Main != nil, Image: r.Image != "", Service: s.Compose != nil, Example: cluster.Program{Package: r.Package},
-		Restart: cmp.Or(r.Restart, s.Restart), StopSignal: cmp.Or(r.StopSignal, s.StopSignal), StopGracePeriod: cmp.Or(r.StopGracePeriod, s.StopGracePeriod),
+// validateRoles applies the description's rules, and then those for the fields that only a System has.
+func (s System) validateRoles(described description.System) error {
+	if slices.ContainsFunc(s.Roles, func(r Role) bool { return r.Name == "" }) {
+		return errors.New("a Role needs a Name")
 	}
-	if r.Health != nil {
-		role.Health = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
-			return r.Health(ctx, c.Address(node))
-		}
+	if problem := described.Validate(); problem != nil {
+		return explainProblem(problem)
 	}
-	if r.Ready != nil {
-		role.Answer = func(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) error {
-			for _, node := range nodes {
-				if err := r.Ready(ctx, c.Address(node)); err != nil {
-					return fmt.Errorf("%s: %w", node, err)
-				}
-			}
-			return nil
-		}
-	}
-	return role
-}
-
-// validateRoles checks how the nodes of each role run.
-func (s System) validateRoles(roles description.System) error {
-	shared := len(s.Roles) == 0 || slices.ContainsFunc(s.Roles, func(r Role) bool { return !r.hasProgram() })
-	if !shared && (s.role("").hasProgram() || s.Compose != nil || s.Args != nil || s.Env != nil || s.Files != nil || s.Init != nil) {
-		return errors.New("every role has its own program, so that of the System and its Args, Env, Files and Init would apply to no node")
-	}
-	for _, r := range roles {
-		switch err := s.validateProgram(s.role(r.Name)); {
-		case len(s.Roles) == 0:
-			return err
-		case r.Name == "" || r.Nodes < 0:
-			return fmt.Errorf("a Role needs a Name and no negative Nodes, got %q and %d", r.Name, r.Nodes)
-		case r.Nodes > harness.MaxNodes:
-			return fmt.Errorf("invalid Nodes %d of the role %s (want at most %d)", r.Nodes, r.Name, harness.MaxNodes)
-		case err != nil:
-			return fmt.Errorf("role %s: %w", r.Name, err)
+	for _, r := range described.Roles {
+		if err := s.validateProgram(s.role(r.Name)); err != nil {
+			return explainProblem(&description.Problem{Role: r.Name, Err: err})
 		}
 	}
 	return nil

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"io"
 	"math"
 	"slices"
@@ -21,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // A System is a replicated server and its client. It needs one of Package, Command, Image, Containers, Compose and Main,
@@ -189,9 +189,9 @@ func (s System) trial(hasSteps bool) (trial harness.Trial, err error) {
 
 // target returns the target. The model may be nil.
 func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Target, error) {
-	roles := s.describe()
+	roles := s.describeRoles()
 	target := harness.Target{
-		Name: s.name(), Ports: s.Ports, Services: cluster.Services{Port: s.Port, HostNames: s.HostNames}, World: s.world(roles),
+		Name: s.name(), Ports: s.Ports, Services: cluster.Services{HostNames: s.HostNames}, World: s.world(roles),
 		Ready:      func(ctx context.Context, c cluster.Cluster) error { return s.ready(ctx, c, roles.Serving(c), model) },
 		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, TombstoneLifetime: s.TombstoneLifetime, StartRestarts: s.StartRestarts,
 		Program: s.program, Open: s.open, NoCASOfMissingKeys: s.NoCASOfMissingKeys,
@@ -206,7 +206,7 @@ func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Targe
 			target.Ready = func(context.Context, cluster.Cluster) error { return nil }
 		}
 	}
-	err := cmp.Or(s.validateRoles(roles), roles.Validate(), s.useChecks(&target), s.validate(hasSteps), s.useDrivers(&target, hasSteps))
+	err := cmp.Or(s.validateRoles(roles), s.useChecks(&target), s.validate(hasSteps), s.useDrivers(&target, hasSteps))
 	if err == nil && s.Compose != nil {
 		err = s.useCompose(&target)
 	}
@@ -225,7 +225,8 @@ func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Targe
 			return s.Setup(ctx, nodes)
 		}
 	}
-	roles.Compile(&target, "", sim.World(), process.World(), systemtest.Containers())
+	roles.Target = target
+	target = roles.Build("", sim.World(), process.World(), systemtest.Containers())
 	target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, len(target.Services.Names))
 	if err == nil && target.World == nil {
 		err = errors.New(`a System with an Image needs: import _ "github.com/rashomon-io/rashomon/rashomontest/containers"`)

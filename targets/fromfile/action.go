@@ -99,7 +99,7 @@ func (s *system) faults() (faults []harness.Fault) {
 
 // bootstrap is harness.Target.Bootstrap.
 func (s *system) bootstrap(ctx context.Context, c cluster.Cluster, log io.Writer) error {
-	err := s.perform(ctx, c, s.roles.Serving(c)[0], "prepare", s.Prepare, log, func(err error) bool {
+	err := s.perform(ctx, c, s.described.Serving(c)[0], "prepare", s.Prepare, log, func(err error) bool {
 		runenv.Retrying(c, fmt.Errorf("prepare: %w", err))
 		return true
 	})

@@ -56,7 +56,7 @@ func (f *file) servesAt(index int) bool {
 	if f.Drivers != nil && f.Drivers.Antithesis && !f.hasClient() {
 		return false // Its commands know their own addresses.
 	}
-	return f.roles.Topology(len(f.Nodes)).Serves(cluster.Names(len(f.Nodes))[index])
+	return f.described.Topology(len(f.Nodes)).Serves(cluster.Names(len(f.Nodes))[index])
 }
 
 // runsClientCode reports whether clients are programs, which connect wherever a node sends them.

@@ -25,7 +25,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
 	nodeprograms "github.com/rashomon-io/rashomon/internal/feature/programs"
@@ -36,14 +35,14 @@ type file struct {
 	path    string          // absolute
 	project *composeProject // of the compose file; nil if there is none
 
-	clientPackage goPackage // of the client program, if it has one
-	memory, disk  int64     // SimulatedMemory and SimulatedDisk, in bytes
-	inherited     []role    // the roles, or one without a name, with what they inherit
-	roles         description.System
-	steps         []*step           // all of them, sorted by key
-	notes         []string          // on keys that have no effect
-	chosen        map[string]string // the value of each option
-	canonical     string            // the options that differ from their default, as a command line has them
+	clientPackage goPackage          // of the client program, if it has one
+	memory, disk  int64              // SimulatedMemory and SimulatedDisk, in bytes
+	inherited     []role             // the roles, or one without a name, with what they inherit
+	described     description.System // with the roles, but without what only Target adds
+	steps         []*step            // all of them, sorted by key
+	notes         []string           // on keys that have no effect
+	chosen        map[string]string  // the value of each option
+	canonical     string             // the options that differ from their default, as a command line has them
 
 	Name            string            `json:"name" jsonschema:"name of the system, as shown in reports"`
 	Program         []text            `json:"program,omitempty" jsonschema:"command that runs one node, as a list; the executable's path may be relative to this file"`
@@ -210,11 +209,13 @@ var implementable = []history.Kind{history.Delete, history.Remove, history.Creat
 
 // validate refuses what no trial could use.
 func (f *file) validate() error {
-	switch {
-	case f.Name == "":
+	if f.Name == "" {
 		return errors.New(`missing key "name"; add a name for the system, such as "name: mystore"`)
-	case !f.namesProgram() && (len(f.Roles) == 0 || slices.ContainsFunc(f.Roles, func(r role) bool { return !r.namesProgram() })):
-		return errors.New(`missing key "program", "image" or "compose"; add one to say how to start a node, or "go" for a Go package`)
+	}
+	if err := f.validateRoles(); err != nil {
+		return err
+	}
+	switch {
 	case !f.hasClient() && f.Drivers == nil && !f.isObserved():
 		return errors.New(`missing key "client"; add a step for each operation, or the command of a client program, such as [python3, client.py] ` +
 			`(nodes that take no requests need leader, probe or logs instead)`)
@@ -237,10 +238,9 @@ func (f *file) validate() error {
 	case valueOf(f.StartRestarts) < 0 || valueOf(f.StartRestarts) > harness.MaxStartRestarts:
 		return fmt.Errorf("start-restarts: %d is out of range (want 0 to %d)", *f.StartRestarts, harness.MaxStartRestarts)
 	}
-	if err := cmp.Or(f.validateRoles(), f.validateLimits(), f.eachRole(f.validateGo), f.eachRole(f.validateInit), f.validateClientPackage()); err != nil {
+	if err := cmp.Or(f.validateLimits(), f.eachRole(f.validateGo), f.eachRole(f.validateInit), f.validateClientPackage()); err != nil {
 		return err
 	}
-	f.roles = xslices.Map(f.inherited, (&system{file: f}).describe)
 	if err := f.Claims.Validate(); err != nil {
 		return fmt.Errorf("claims: guarantees: %w", err)
 	}

@@ -19,7 +19,7 @@ import (
 
 // accept returns nil once every node that clients ask accepts connections.
 func (f *file) accept(ctx context.Context, c cluster.Cluster) error {
-	for _, node := range f.roles.Serving(c) {
+	for _, node := range f.described.Serving(c) {
 		conn, err := c.Dial(ctx, c.Address(node))
 		if err != nil {
 			return err
@@ -54,7 +54,7 @@ func (s *system) startPrograms(ctx context.Context, c cluster.Cluster) error {
 	}
 	session.checked.Store(true)
 	if s.Leader.word == byClient && runenv.Of(c) != nil {
-		seats := xslices.Map(s.roles.Serving(c), func(node cluster.Node) request { return s.seat(c, node) }) // Other nodes may never answer open.
+		seats := xslices.Map(s.described.Serving(c), func(node cluster.Node) request { return s.seat(c, node) }) // Other nodes may never answer open.
 		ctx, cancel := context.WithTimeout(ctx, maxAttempt)
 		defer cancel()
 		session.leaders.start(ctx, seats)
@@ -104,7 +104,7 @@ func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs
 			return f.anyServes(c, func(node cluster.Node) error { return try(node, timeout) })
 		})
 	}
-	for _, node := range f.roles.Serving(c) {
+	for _, node := range f.described.Serving(c) {
 		err := until(func(timeout time.Duration) error {
 			err := try(node, timeout)
 			if err == nil || f.Ready.word == "" || !asker.opened {
@@ -133,7 +133,7 @@ func (f *file) mayBeRestarting(ctx context.Context, c cluster.Cluster) bool {
 // ready is harness.Target.Ready for clients that are steps, and for a step that asks.
 func (s *system) ready(ctx context.Context, c cluster.Cluster) error {
 	if s.Ready.step != nil {
-		return s.allAnswer(ctx, c, s.Ready.step, s.roles.Serving(c))
+		return s.allAnswer(ctx, c, s.Ready.step, s.described.Serving(c))
 	}
 	kind := cmp.Or(s.Ready.word, history.Read)
 	if s.Ready.word == "" && s.Client.steps[kind] == nil {
@@ -156,7 +156,7 @@ func (s *system) ready(ctx context.Context, c cluster.Cluster) error {
 		}
 		return s.anyServes(c, try)
 	}
-	for _, node := range s.roles.Serving(c) {
+	for _, node := range s.described.Serving(c) {
 		if err := try(node); err != nil {
 			return s.suggestLeaderOnly(ctx, c, err, try)
 		}
@@ -170,8 +170,8 @@ func (f *file) suggestLeaderOnly(ctx context.Context, c cluster.Cluster, err err
 	if isBroken(err) || errors.As(err, new(*net.OpError)) || ctx.Err() != nil {
 		return err
 	}
-	passed := slices.DeleteFunc(f.roles.Serving(c), func(node cluster.Node) bool { return ctx.Err() != nil || try(node) != nil })
-	if len(passed) != 1 || len(f.roles.Serving(c)) == 1 || ctx.Err() != nil {
+	passed := slices.DeleteFunc(f.described.Serving(c), func(node cluster.Node) bool { return ctx.Err() != nil || try(node) != nil })
+	if len(passed) != 1 || len(f.described.Serving(c)) == 1 || ctx.Err() != nil {
 		return err
 	}
 	return fmt.Errorf(`%w; only %s serves requests, so if that is the leader, add "leader-only: true"`, err, passed[0])
@@ -179,7 +179,7 @@ func (f *file) suggestLeaderOnly(ctx context.Context, c cluster.Cluster, err err
 
 // anyServes returns nil if try succeeds on some node that clients ask, and otherwise its last error.
 func (f *file) anyServes(c cluster.Cluster, try func(cluster.Node) error) (err error) {
-	for _, node := range f.roles.Serving(c) {
+	for _, node := range f.described.Serving(c) {
 		err = try(node)
 		if err == nil || isBroken(err) {
 			break

@@ -2,24 +2,19 @@ package fromfile
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
 )
 
 // A role is what some nodes are and others are not.
 type role struct {
-	ownKeys      bool // whether it had any before it inherited
-	lacksProgram bool // this machine lacks the program, so it runs in its image
+	settings     description.Settings // which keys it had before it inherited
+	lacksProgram bool                 // this machine lacks the program, so it runs in its image
 
 	Name       string `json:"name" jsonschema:"name of the role, such as router"`
 	Count      int    `json:"count,omitempty" jsonschema:"number of nodes with this role (default: all remaining nodes); if every role has one, their sum is the default number of nodes"`
@@ -46,78 +41,34 @@ type role struct {
 	Port        *int            `json:"port,omitempty" jsonschema:"main port of these nodes; each node then needs its own IP address"`
 }
 
-func (r role) namesProgram() bool { return len(r.Program) > 0 || !r.Go.isEmpty() || !r.Image.isEmpty() }
-
-// hasOwnKeys reports whether the role says anything about how its nodes run.
-func (r role) hasOwnKeys() bool {
-	return r.namesProgram() || r.Port != nil || len(r.Args)+len(r.BuildFlags)+len(r.Environment)+len(r.Files)+len(r.Init.texts())+len(r.Data) > 0
-}
-
-func (f *file) namesProgram() bool { return f.inherit(role{}).namesProgram() || f.Compose != "" }
-
-// validateRoles checks the roles, and sets f.inherited.
+// validateRoles sets f.inherited and f.described, and checks the roles.
 func (f *file) validateRoles() error {
-	if err := validatePolicies(f.Restart, f.StopSignal, f.StopGracePeriod); err != nil {
-		return err
-	}
-	for _, r := range f.Roles {
-		if err := validatePolicies(r.Restart, r.StopSignal, r.StopGracePeriod); err != nil {
-			return fmt.Errorf("roles: %s: %w", r.Name, err)
-		}
-		switch {
-		case r.Count < 0 || r.Count > harness.MaxNodes:
-			return fmt.Errorf("roles: %s: count: %d is out of range (want 1 to %d)", r.Name, r.Count, harness.MaxNodes)
-		case r.Dependency && r.Serves:
-			return fmt.Errorf("roles: %s: a dependency cannot serve the clients; remove one of the two keys", r.Name)
-		case r.hasOwnKeys() && f.Compose != "":
-			return fmt.Errorf("roles: %s: with compose, the Compose file says how nodes run; move the role's settings there", r.Name)
-		}
-	}
-	shared := len(f.Roles) == 0 || slices.ContainsFunc(f.Roles, func(r role) bool { return !r.namesProgram() })
-	if !shared && (f.namesProgram() || len(f.Args)+len(f.BuildFlags)+len(f.Files)+len(f.Init.texts())+len(f.Data) > 0) {
-		return errors.New("every role has its own program, so the file's program, go, image, args, build-flags, files, init and data would apply to no node; move them into a role")
-	}
 	f.inherited = description.Each(f.Roles, f.inherit)
-	return nil
+	f.described = (&system{file: f}).describeRoles()
+	return explainProblem(f.described.Validate())
 }
 
-// validatePolicies returns an error that begins with its key, so that it gets that key's line.
-func validatePolicies(restart, signal word, grace duration) error {
-	if err := runpolicy.Validate(string(restart), "", 0); err != nil {
-		return fmt.Errorf("restart: %w", err)
-	}
-	if err := runpolicy.Validate("", string(signal), 0); err != nil {
-		return fmt.Errorf("stop-signal: %w", err)
-	}
-	if err := runpolicy.Validate("", "", time.Duration(grace)); err != nil {
-		return fmt.Errorf("stop-grace-period: %w", err)
-	}
-	return nil
-}
-
-// inherit adds the file's keys to a role's. Their environments merge.
+// inherit adds the file's keys to a role's.
 func (f *file) inherit(r role) role {
-	own, environment := r.namesProgram(), map[string]text{}
-	r.ownKeys = r.hasOwnKeys()
-	if !own {
-		r.Program, r.Go, r.Image = f.Program, f.Go, f.Image
-	}
-	description.Inherit(&r.Args, f.Args, own)
-	description.Inherit(&r.BuildFlags, f.BuildFlags, own)
-	description.Inherit(&r.Files, f.Files, own)
-	description.Inherit(&r.Init, f.Init, own)
-	description.Inherit(&r.Data, f.Data, own)
-	r.Restart, r.StopSignal, r.StopGracePeriod = cmp.Or(r.Restart, f.Restart), cmp.Or(r.StopSignal, f.StopSignal), cmp.Or(r.StopGracePeriod, f.StopGracePeriod)
-	maps.Copy(environment, f.Environment)
-	maps.Copy(environment, r.Environment)
-	r.Environment, r.Port = environment, cmp.Or(r.Port, f.Port)
+	r.settings = description.Inherit(
+		description.Program("program", &r.Program, f.Program),
+		description.Program("go", &r.Go, f.Go),
+		description.Program("image", &r.Image, f.Image),
+		description.OfProgram("args", &r.Args, f.Args),
+		description.OfProgram("build-flags", &r.BuildFlags, f.BuildFlags),
+		description.OfProgram("files", &r.Files, f.Files),
+		description.OfProgram("init", &r.Init, f.Init),
+		description.OfProgram("data", &r.Data, f.Data),
+		description.Merged("environment", &r.Environment, f.Environment),
+		description.Common("port", &r.Port, f.Port),
+	)
 	return r
 }
 
 // eachRole returns the first error of check. It names the role if that has keys of its own.
 func (f *file) eachRole(check func(role) error) error {
 	for _, r := range f.inherited {
-		if err := check(r); err != nil && r.ownKeys {
+		if err := check(r); err != nil && r.settings.FirstOwn() != "" {
 			return fmt.Errorf("roles: %s: %w", r.Name, err)
 		} else if err != nil {
 			return err
@@ -134,31 +85,6 @@ func (f *file) firstOfRoles(describe func(role) string) string {
 // role returns the role with a name, or else the first, with what it inherits.
 func (f *file) role(name string) role {
 	return f.inherited[max(slices.IndexFunc(f.inherited, func(r role) bool { return r.Name == name }), 0)]
-}
-
-// describe translates a role that has inherited.
-func (s *system) describe(r role) description.Role {
-	d := description.Role{
-		Role: harness.Role{Name: r.Name, Serves: r.Serves, Dependency: r.Dependency}, Nodes: r.Count,
-		Package: !r.Go.isEmpty(), Image: !r.runsOnHost() && s.Compose == "", Service: s.Compose != "", Addresses: s.needsAddresses(r),
-		Restart: string(r.Restart), StopSignal: string(r.StopSignal), StopGracePeriod: time.Duration(r.StopGracePeriod),
-	}
-	d.Example, _ = s.exampleProgram(r) // validate reports the error.
-	d.Maintenance = s.maintenance(r.Maintenance)
-	if r.Port != s.Port {
-		d.Port = *r.Port
-	}
-	if r.Health != nil {
-		d.Health = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
-			return s.askAll(ctx, c, "health", r.Health, []cluster.Node{node})
-		}
-	}
-	if r.Ready != nil {
-		d.Answer = func(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) error {
-			return s.allAnswer(ctx, c, r.Ready, nodes)
-		}
-	}
-	return d
 }
 
 // Of returns those of the addresses that belong to the nodes of a role.

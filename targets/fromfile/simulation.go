@@ -30,7 +30,7 @@ func (f *file) commandObstacle() string {
 	if f.Drivers != nil {
 		return "the drivers' commands are simulated only with --world sim"
 	}
-	if slices.ContainsFunc(f.roles, func(r description.Role) bool { return r.Dependency && !r.Package }) {
+	if slices.ContainsFunc(f.described.Roles, func(r description.Role) bool { return r.Dependency && !r.Package }) {
 		return "" // The simulation then runs executables anyway.
 	}
 	for _, s := range f.steps {

@@ -88,7 +88,7 @@ func (r registerClient) CompareAndSet(ctx context.Context, key string, old, new 
 func (s *system) answers(ctx context.Context, c cluster.Cluster) error {
 	d := s.direct(c, "")
 	defer d.Close()
-	for _, node := range s.roles.Serving(c) {
+	for _, node := range s.described.Serving(c) {
 		at, err := s.leadsTo(ctx, d, s.question(c, node))
 		if err == nil {
 			err = at.PingContext(ctx)
@@ -105,7 +105,7 @@ func (s *system) makeTables(ctx context.Context, c cluster.Cluster) error {
 	if s.LeaderOnly {
 		return s.anyServes(c, func(node cluster.Node) error { return s.makeTablesAt(ctx, c, node) })
 	}
-	return s.makeTablesAt(ctx, c, s.roles.Serving(c)[0])
+	return s.makeTablesAt(ctx, c, s.described.Serving(c)[0])
 }
 
 func (s *system) makeTablesAt(ctx context.Context, c cluster.Cluster, node cluster.Node) error {

@@ -19,7 +19,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
-	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/targets/options"
 )
@@ -62,14 +61,16 @@ func Target(word string) (harness.Target, error) {
 	for i, r := range f.inherited {
 		f.inherited[i].lacksProgram = f.onlyInImage(r) != ""
 	}
-	target.Services.Port = valueOf(f.Port)
 	if f.Trial.World == worldrules.Sim && f.Port == nil && f.firstOfRoles(f.needsAddresses) != "" && !slices.ContainsFunc(f.inherited, f.simulatesImage) {
 		target.Services.Port = worldrules.UsualPort // with which simulated programs have addresses of their own
 	}
 	if f.project != nil {
 		target.Services, target.Notes = f.project.Services, f.project.Notes
 	}
-	description.System(xslices.Map(f.inherited, s.describe)).Compile(&target, f.commandObstacle(), sim.World(), netnsWorld())
+	described := s.describeRoles()
+	target.LeaderOnly = f.LeaderOnly
+	described.Target = target
+	target = described.Build(f.commandObstacle(), sim.World(), netnsWorld())
 	if target.World != nil {
 		target.WorldReason = cmp.Or(target.WorldReason, f.simulationReason())
 	}
@@ -79,7 +80,7 @@ func Target(word string) (harness.Target, error) {
 	if f.StartRestarts != nil {
 		target.StartRestarts = cmp.Or(*f.StartRestarts, -1)
 	}
-	target.NoFailover, target.LeaderOnly = f.Failover != nil && !*f.Failover, f.LeaderOnly
+	target.NoFailover = f.Failover != nil && !*f.Failover
 	target.Probe, target.Sometimes = s.probe(), f.Logs.sometimes()
 	target.NoCASOfMissingKeys = f.CASMissingKeys != nil && !*f.CASMissingKeys
 	target.TombstoneLifetime = time.Duration(f.Tombstones)

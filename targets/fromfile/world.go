@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"math"
 	"net"
 	"os/exec"
 	"slices"
@@ -99,9 +98,6 @@ func (f *file) validateWorld() error {
 
 // validatePlace checks the port, and that the nodes can run in the world that the file names.
 func (f *file) validatePlace(r role) error {
-	if last := math.MaxUint16 - len(f.Ports); r.Port != nil && (*r.Port < 1 || *r.Port > last) {
-		return fmt.Errorf("port: %d is out of range (want 1 to %d)", *r.Port, last)
-	}
 	if r.Port != nil && f.Compose != "" {
 		return errors.New("port: cannot be combined with compose; write each entry of nodes as SERVICE:PORT")
 	}

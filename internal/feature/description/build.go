@@ -1,0 +1,88 @@
+package description
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/equivalent"
+)
+
+// Build returns the target of a valid system. Unless it has a world, it gets the one that suits it if that is among the given
+// ones. An obstacle keeps the simulation from being that.
+func (s System) Build(obstacle string, worlds ...cluster.World) harness.Target {
+	target := s.Target
+	target.Roles = s.targetRoles()
+	target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, s.countNodes())
+	if s.Port != nil {
+		target.Services.Port = *s.Port
+	}
+	s.completePrograms(&target)
+	s.chooseWorld(&target, obstacle, worlds)
+	return target
+}
+
+// targetRoles returns harness.Target.Roles.
+func (s System) targetRoles() []harness.Role {
+	if !s.hasRoles() {
+		return nil
+	}
+	return xslices.Map(s.Roles, func(r Role) harness.Role {
+		role := harness.Role{Name: r.Name, Serves: r.Serves, Dependency: r.Dependency, Maintenance: r.Maintenance, Health: r.Health}
+		if s.hasOwnPort(r) {
+			role.Port = *r.Port
+		}
+		if r.Nodes > 0 {
+			role.Count = func(int) int { return r.Nodes }
+		}
+		if r.Ready != nil {
+			role.Ready = func(ctx context.Context, c cluster.Cluster) error {
+				return r.Ready(ctx, c, xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return c.Role(node) == r.Name }))
+			}
+		}
+		return role
+	})
+}
+
+// countNodes returns how many nodes the roles have, or 0 if one takes the remaining nodes.
+func (s System) countNodes() int {
+	if slices.ContainsFunc(s.Roles, func(r Role) bool { return r.Nodes == 0 }) {
+		return 0
+	}
+	return xslices.Sum(s.Roles, func(r Role) int { return r.Nodes })
+}
+
+// completePrograms completes the programs of the nodes, of their upgrade and of their companions.
+func (s System) completePrograms(target *harness.Target) {
+	target.Program = s.complete(target.Program)
+	if target.Upgrade != nil {
+		upgrade := *target.Upgrade
+		upgrade.Program = s.complete(upgrade.Program)
+		target.Upgrade = &upgrade
+	}
+	for name, companion := range target.Services.Companions {
+		target.Services.Companions[name] = s.withEquivalent(companion)
+	}
+}
+
+// complete adds the policy of a node's role to its program.
+func (s System) complete(program func(cluster.Place) cluster.Program) func(cluster.Place) cluster.Program {
+	return func(place cluster.Place) cluster.Program {
+		role := s.role(place.Roles[place.Node])
+		p := program(place)
+		policy := role.Policy.or(s.Policy).or(Policy{p.Restart, p.StopSignal, p.StopGracePeriod})
+		p.Restart, p.StopSignal, p.StopGracePeriod = policy.Restart, policy.StopSignal, policy.StopGracePeriod
+		return s.withEquivalent(p)
+	}
+}
+
+// withEquivalent lets what "rashomon images" builds stand in for a program's image, unless the system builds that itself.
+func (s System) withEquivalent(p cluster.Program) cluster.Program {
+	if _, built := s.Target.Services.Builds[p.Container.Image]; !built {
+		p.Container.Equivalent = equivalent.Of(p.Container.Image)
+	}
+	return p
+}
