@@ -3,9 +3,10 @@ package harness
 import (
 	"context"
 	"errors"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"reflect"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
@@ -34,7 +35,7 @@ func (r *run) writeManifest() error {
 	if driverrun.IsScenario(r.manifest) || r.isUnloaded() || newClaim { // Earlier releases would give another verdict.
 		r.manifest.Version = fileversion.SupervisedTrial
 	}
-	settings.Copy(&r.manifest, *r.Trial)
+	settings.Copy(settings.InManifest(&r.manifest), settings.InTrial(r.Trial))
 	r.manifest.OfSystem = caller.ArgsOf(r.Trial).OfSystem
 	r.manifest.Source = project.Source{Target: project.Describe(r.Target.File), Workload: project.Describe(r.WorkloadFile), Test: call.Test}
 	r.manifest.Request, r.manifest.RecordedAnomaly = r.request(), r.replayedAnomaly()

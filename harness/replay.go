@@ -143,7 +143,7 @@ func (t Trial) replayFaults(dir string, reissue bool) (Trial, error) {
 	if err != nil {
 		return t, fmt.Errorf("replay: %w", err)
 	}
-	t.adoptSettings(settings.Of(manifest))
+	t.adoptSettings(settings.Of(settings.InManifest(&manifest)))
 	return t.replayEvents(filepath.Join(plan, history.NemesisFile), reissue)
 }
 

@@ -64,8 +64,8 @@ func (t Trial) Rerun(dir string) (Trial, bool) {
 	case t.Nemesis == nil || t.Nemesis.Name() != was.Nemesis:
 		return t, false
 	}
-	rerun.adoptSettings(settings.Of(was))
-	settings.Copy(&rerun, *request)
+	rerun.adoptSettings(settings.Of(settings.InManifest(&was)))
+	settings.Copy(settings.InTrial(&rerun), settings.InRequest(request))
 	rerun.ReplayOf = ""
 	rerun.recordedAnomaly, rerun.replay = recordedAnomaly(dir), replaySource{dir, rerun.Nemesis}
 	return rerun, true
@@ -75,8 +75,8 @@ func (t Trial) Rerun(dir string) (Trial, bool) {
 func (t *Trial) adoptSettings(was settings.Values) {
 	timeouts, options := t.Timeouts, t.Options
 	options.Engine = cmp.Or(options.Engine, was.Engine)
-	settings.Copy(t, was)
-	settings.Override(t, Trial{Timeouts: timeouts})
+	settings.Copy(settings.InTrial(t), &was)
+	settings.Override(settings.InTrial(t), settings.InTrial(&Trial{Timeouts: timeouts}))
 	t.Options, t.Settings, t.automatic = options, t.declared(was.Settings), automatic{}
 }
 
@@ -102,7 +102,7 @@ func (t *Trial) request() *history.Request {
 		return nil
 	}
 	request := &history.Request{Build: buildVersion(), NoNemesis: t.Nemesis == nil}
-	settings.Copy(request, *t)
+	settings.Copy(settings.InRequest(request), settings.InTrial(t))
 	if scheduler, ok := t.Nemesis.(Scheduler); ok {
 		request.Interval = scheduler.FaultInterval()
 	}

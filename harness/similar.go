@@ -127,7 +127,7 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 		}
 		return outcome
 	}
-	control := fixcheck.Control(settings.Of(replay))
+	control := fixcheck.Control(settings.Of(settings.InTrial(&replay)))
 	control.Warmup, control.Recovery = 0, 0 // A shrunk run has hardly any.
 	runner := fixcheck.Runner{
 		Virtual: m.Virtual, Shrunk: m.Replayed,

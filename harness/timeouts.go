@@ -66,7 +66,7 @@ type automatic struct{ timeout, rate, duration bool }
 // applyDefaults fills the zero fields from the target's Defaults and notes what is still open.
 // It may be called again.
 func (t *Trial) applyDefaults() error {
-	settings.Fill(t, t.Target.Defaults)
+	settings.Fill(settings.InTrial(t), settings.InDefaults(&t.Target.Defaults))
 	t.automatic.timeout = t.automatic.timeout || t.Timeout == 0
 	t.automatic.rate = t.automatic.rate || t.Rate == 0
 	t.automatic.duration = t.automatic.duration || t.Duration == 0

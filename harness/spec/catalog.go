@@ -101,7 +101,7 @@ func (t Trial) WithDefaults(d harness.Defaults) Trial {
 		d.Interval = 0
 	}
 	d.Timeouts = harness.Timeouts{}
-	settings.Fill(&t, d)
+	settings.Fill(t.values(), settings.InDefaults(&d))
 	return t
 }
 
@@ -315,7 +315,8 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 	if err != nil {
 		return trial, err
 	}
-	settings.Override(&trial, t.Or(Trial{Settings: trial.Settings}))
+	merged := t.Or(Trial{Settings: trial.Settings})
+	settings.Override(settings.InTrial(&trial), merged.values())
 	if _, err := trial.Target.ResolveSettings(trial.Settings); err != nil {
 		return trial, fmt.Errorf("--set: %w", err)
 	}

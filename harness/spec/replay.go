@@ -40,7 +40,7 @@ func (t Trial) WithReplayed() (Trial, error) {
 	}
 	m.Source.Resolve(filepath.Dir(path), &m.File, &m.WorkloadFile)
 	recorded := Trial{Target: m.Asked(), Workload: cmp.Or(m.WorkloadFile, m.Workload)}
-	settings.Copy(&recorded, m)
+	settings.Copy(recorded.values(), settings.InManifest(&m))
 	if name, _, _ := strings.Cut(t.Target, ":"); name != "" && name != m.Target && (m.File == "" || !yamlfile.HasExtension(name)) {
 		recorded.Settings = nil // they belong to another target
 	}

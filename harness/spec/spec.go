@@ -83,9 +83,11 @@ func (t Trial) Or(defaults Trial) Trial {
 		maps.Copy(merged, t.Settings)
 		t.Settings = merged
 	}
-	settings.Fill(&t, defaults)
+	settings.Fill(t.values(), defaults.values())
 	return t
 }
+
+func (t *Trial) values() *settings.Values { return (*settings.Values)(t) }
 
 // Flags returns the flags of the run command for the fields that are set, without the target.
 func (t Trial) Flags() []string {

@@ -37,7 +37,7 @@ func TestEveryDefaultHasAKey(t *testing.T) {
 			value = "3"
 		}
 		target, err := Target(write(t, minimal+"trial: {"+key+": "+value+"}"))
-		got := spec.Trial(settings.Of(target.Defaults)).Flags()
+		got := spec.Trial(settings.Of(settings.InDefaults(&target.Defaults))).Flags()
 		if err != nil || !slices.Equal(got, []string{"--" + key, value}) {
 			t.Errorf("%s: %s gives %q, %v", key, value, got, err)
 		}

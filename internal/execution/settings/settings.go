@@ -24,9 +24,9 @@ type Values struct {
 	World    string         `manifest:"World"`
 	Consent  string
 
-	Nodes       int     `trial:"Nodes" defaults:"Nodes" manifest:"Nodes"`
+	Nodes       int     `trial:"Nodes" defaults:"Nodes" manifest:"Nodes,names"`
 	Concurrency int     `trial:"Concurrency" defaults:"Concurrency" manifest:"Concurrency"`
-	Rate        float64 `trial:"Rate" defaults:"Rate" manifest:"RatePerSecond" request:"Rate"`
+	Rate        float64 `trial:"Rate" defaults:"Rate" manifest:"RatePerSecond,zerounlimited" request:"Rate"`
 	Operations  int     `trial:"Operations" manifest:"Operations"`
 	Deletes     int     `trial:"Deletes" manifest:"Deletes"`
 
@@ -38,7 +38,7 @@ type Values struct {
 
 	Engine         checker.Engine `trial:"Options.Engine" manifest:"Engine"`
 	CheckTime      time.Duration  `json:"check_time_ns" trial:"Options.Budget.Time"`
-	CheckMemoryMiB uint64         `json:"check_memory_mib" trial:"Options.Budget.MemoryBytes"`
+	CheckMemoryMiB uint64         `json:"check_memory_mib" trial:"Options.Budget.MemoryBytes,bytes"`
 
 	FailoverTimeout   time.Duration `json:"failover_timeout_ns" trial:"Timeouts.Failover" defaults:"Timeouts.Failover" manifest:"Timeouts.Failover"`
 	LeaderTimeout     time.Duration `json:"leader_timeout_ns" trial:"Timeouts.Leader" defaults:"Timeouts.Leader" manifest:"Timeouts.Leader"`

@@ -52,27 +52,30 @@ func TestNoFieldIsDropped(t *testing.T) {
 	var defaults harness.Defaults
 	var manifest history.Manifest
 	var request history.Request
-	settings.Copy(&trial, distinct())
-	settings.Copy(&defaults, distinct())
-	settings.Copy(&manifest, trial)
-	settings.Copy(&request, distinct())
-	recorded := settings.Of(manifest)
-	settings.Fill(&recorded, request)
+	all := distinct()
+	settings.Copy(settings.InTrial(&trial), &all)
+	settings.Copy(settings.InDefaults(&defaults), &all)
+	settings.Copy(settings.InManifest(&manifest), settings.InTrial(&trial))
+	settings.Copy(settings.InRequest(&request), &all)
+	ofTrial := settings.Of(settings.InTrial(&trial))
+	recorded := settings.Of(settings.InManifest(&manifest))
+	settings.Fill(&recorded, settings.InRequest(&request))
 
 	const resolved = "Target Workload Nemesis Replay World Consent Allow Forbid " // by package spec
 	const onlyInGo = "Witness Drawing ReadOnly Unknown "                          // of checker.Options
 	for _, c := range []struct {
 		name   string
-		holder any
+		value  any
+		holder settings.Holder
 		unset  string
 	}{
-		{"a trial", trial, onlyInGo + "Target Workload Nemesis World Fallback WorkloadFile ReplayOf Dir Progress Command Repeat Report Pack"},
-		{"the defaults", defaults, ""},
-		{"a request", request, "Build NoNemesis Events"},
-		{"the settings of a trial", settings.Of(trial), resolved + "Interval"},
-		{"the settings of a run", recorded, resolved + "CheckTime CheckMemoryMiB"},
+		{"a trial", trial, settings.InTrial(&trial), onlyInGo + "Target Workload Nemesis World Fallback WorkloadFile ReplayOf Dir Progress Command Repeat Report Pack"},
+		{"the defaults", defaults, settings.InDefaults(&defaults), ""},
+		{"a request", request, settings.InRequest(&request), "Build NoNemesis Events"},
+		{"the settings of a trial", ofTrial, &ofTrial, resolved + "Interval"},
+		{"the settings of a run", recorded, &recorded, resolved + "CheckTime CheckMemoryMiB"},
 	} {
-		got, want := unset(c.holder), strings.Fields(c.unset)
+		got, want := unset(c.value), strings.Fields(c.unset)
 		slices.Sort(got)
 		slices.Sort(want)
 		if !slices.Equal(got, want) {
@@ -103,9 +106,9 @@ func TestValuesReadsTheJSONOfATrial(t *testing.T) {
 func TestOtherRepresentations(t *testing.T) {
 	var trial harness.Trial
 	var m history.Manifest
-	settings.Copy(&trial, spec.Trial{Nodes: 2, Rate: -1, CheckMemoryMiB: 1})
-	settings.Copy(&m, trial)
-	got := fmt.Sprint(m.Nodes, m.RatePerSecond, settings.Of(m).Rate, trial.Options.Budget.MemoryBytes)
+	settings.Copy(settings.InTrial(&trial), &settings.Values{Nodes: 2, Rate: -1, CheckMemoryMiB: 1})
+	settings.Copy(settings.InManifest(&m), settings.InTrial(&trial))
+	got := fmt.Sprint(m.Nodes, m.RatePerSecond, settings.Of(settings.InManifest(&m)).Rate, trial.Options.Budget.MemoryBytes)
 	if want := "[n1 n2] 0 -1 1048576"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

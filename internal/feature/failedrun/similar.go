@@ -42,7 +42,7 @@ func (r *Run) origin() *spec.Trial {
 	if asked == nil || trial == nil {
 		return nil
 	}
-	settings.Copy(trial, *asked)
+	settings.Copy((*settings.Values)(trial), settings.InRequest(asked))
 	return trial
 }
 

@@ -157,7 +157,7 @@ func New(ctx context.Context, c Config) *Mix {
 
 // fieldsOf returns the settings of t that every seed keeps.
 func fieldsOf(t harness.Trial) spec.Trial {
-	fields := spec.Trial(settings.Of(t))
+	fields := spec.Trial(settings.Of(settings.InTrial(&t)))
 	fields.Seed, fields.Age = 0, 0 // Every drawn trial names these itself.
 	if t.Workload != nil {
 		fields.Workload = t.Workload.Name()

@@ -30,7 +30,7 @@ func TrialToExamine(ctx context.Context, c spec.Catalog, described spec.Trial, t
 		request.Lookup = func(name string) (cluster.World, error) { return c.World(spec.Trial{World: name}, target) }
 	}
 	trial, err := worldsetup.Choose(ctx, harness.Trial{Target: target}, request)
-	settings.Override(&trial, described)
+	settings.Override(settings.InTrial(&trial), (*settings.Values)(&described))
 	return trial, err
 }
 
