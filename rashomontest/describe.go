@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
 )
@@ -15,6 +16,7 @@ var dialect = description.Dialect{
 	Names: description.Names{
 		Nodes: "Nodes", Port: "Port", Restart: "Restart", StopSignal: "StopSignal", StopGracePeriod: "StopGracePeriod",
 	},
+	AbandonsSlowNodes: true,
 }
 
 // explainProblem returns the error of a problem, with the role and the field that it is in.
@@ -42,6 +44,7 @@ func (s System) describeRoles() description.System {
 		Compose: s.Compose != nil,
 		Port:    portOf(s.Port),
 		Policy:  description.Policy{Restart: s.Restart, StopSignal: s.StopSignal, StopGracePeriod: s.StopGracePeriod},
+		Leader:  leaderQuery(s.Leader),
 	}
 }
 
@@ -49,6 +52,7 @@ func (s System) describeRole(r Role) description.Role {
 	settings := s.inherit(&r)
 	d := description.Role{
 		Name: r.Name, Nodes: r.Nodes, Serves: r.Serves, Dependency: r.Dependency,
+		Leader:   leaderQuery(r.Leader),
 		Settings: settings,
 		Port:     portOf(r.Port),
 		Policy:   description.Policy{Restart: r.Restart, StopSignal: r.StopSignal, StopGracePeriod: r.StopGracePeriod},
@@ -73,6 +77,19 @@ func (s System) describeRole(r Role) description.Role {
 		}
 	}
 	return d
+}
+
+// leaderQuery translates a Leader, which may be nil.
+func leaderQuery(leader func(context.Context, string) (bool, error)) description.LeaderQuery {
+	if leader == nil {
+		return nil
+	}
+	return func(ctx context.Context, c cluster.Cluster, node cluster.Node) ([]harness.Leadership, error) {
+		if leads, err := leader(ctx, c.Address(node)); !leads || err != nil {
+			return nil, err
+		}
+		return []harness.Leadership{{Node: node}}, nil
+	}
 }
 
 // portOf returns nil for 0, which means the default port.

@@ -197,12 +197,9 @@ func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Targe
 		Program: s.program, Open: s.open, NoCASOfMissingKeys: s.NoCASOfMissingKeys,
 		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
 	}
-	if s.hasLeader() {
-		target.Leaderships = s.leaderships
-	}
 	if s.Dial == nil && s.Drivers.isZero() && !hasSteps {
 		target.Defaults.Workload = cmp.Or(s.Workload, driverrun.NoLoad)
-		if !s.hasLeader() && s.Probe.Read == nil { // The nodes may have no port.
+		if !roles.HasLeader() && s.Probe.Read == nil { // The nodes may have no port.
 			target.Ready = func(context.Context, cluster.Cluster) error { return nil }
 		}
 	}
@@ -241,10 +238,12 @@ func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Targe
 }
 
 func (s System) validate(hasSteps bool) error {
+	hasLoad := s.Dial != nil || !s.Drivers.isZero() || hasSteps
+	isObserved := s.describeRoles().HasLeader() || s.Probe.Read != nil || len(s.LogPatterns) > 0
 	switch {
 	case s.Dial == nil && s.Model != nil:
 		return errors.New("a System needs Dial")
-	case s.Dial == nil && s.Drivers.isZero() && !hasSteps && !s.hasLeader() && s.Probe.Read == nil && len(s.LogPatterns) == 0 && s.Workload != driverrun.NoLoad:
+	case !hasLoad && !isObserved && s.Workload != driverrun.NoLoad:
 		return errors.New(`a System needs Dial; if its nodes take no requests, set Leader, Probe or LogPatterns, or the Workload "none"`)
 	case s.Model != nil && (s.Workload != "" || s.Guarantees != nil):
 		return errors.New(`System.Workload and Guarantees do not apply to a Model; to allow its violations, add "disorder" to Allow`)

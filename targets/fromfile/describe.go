@@ -20,6 +20,9 @@ var dialect = description.Dialect{
 		Nodes: "count", Port: "port", Restart: "restart", StopSignal: "stop-signal", StopGracePeriod: "stop-grace-period",
 	},
 	ExtraPortsFollowMain: true,
+	AsksStoppedNodes:     true,
+	NoLeaderIsError:      true,
+	SetsLeader:           true,
 }
 
 // explainProblem returns the error of a problem, with the keys that lead to it, or nil.
@@ -52,6 +55,7 @@ func (s *system) describeRoles() description.System {
 		Compose: s.Compose != "",
 		Port:    s.Port,
 		Policy:  policyOf(s.Restart, s.StopSignal, s.StopGracePeriod),
+		Leader:  s.leaderQuery(s.Leader),
 	}
 }
 
@@ -60,6 +64,7 @@ func (s *system) describeRole(r role) description.Role {
 	d := description.Role{
 		Name: r.Name, Nodes: r.Count, Serves: r.Serves, Dependency: r.Dependency,
 		Maintenance: s.maintenance(r.Maintenance),
+		Leader:      s.leaderQuery(inquiry{step: r.Leader}),
 		Settings:    r.settings,
 		Port:        r.Port,
 		Policy:      policyOf(r.Restart, r.StopSignal, r.StopGracePeriod),

@@ -60,7 +60,7 @@ func (f *file) hasClient() bool {
 
 // isObserved reports whether the nodes can be checked without requests.
 func (f *file) isObserved() bool {
-	return slices.ContainsFunc(f.Roles, f.asksLeadership) || f.Leader != inquiry{} || f.Probe != nil || len(f.Logs.Patterns)+len(f.Logs.Sometimes) > 0
+	return f.described.HasLeader() || f.Probe != nil || len(f.Logs.Patterns)+len(f.Logs.Sometimes) > 0
 }
 
 // container returns the name of the container in which the load and the check run, or "".

@@ -92,9 +92,6 @@ func Target(word string) (harness.Target, error) {
 	target.LogPatterns, target.IgnoreLogs = xslices.Map(f.Logs.Patterns, compiled), xslices.Map(f.Logs.Ignore, compiled)
 	target.Services.HostNames = f.HostNames
 	target.Notes = append(target.Notes, f.notes...)
-	if f.Leader != (inquiry{}) || slices.ContainsFunc(f.Roles, func(r role) bool { return r.Leader != nil }) {
-		target.Leader, target.Leaders, target.Leaderships = s.leader, s.leaders, s.leaderships
-	}
 	if f.Members != nil {
 		target.Join, target.Leave, target.Members = s.join, s.leave, s.members
 		target.MembersRole = f.Members.Role

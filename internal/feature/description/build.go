@@ -21,6 +21,7 @@ func (s System) Build(obstacle string, worlds ...cluster.World) harness.Target {
 		target.Services.Port = *s.Port
 	}
 	s.completePrograms(&target)
+	s.addLeaderQueries(&target)
 	s.chooseWorld(&target, obstacle, worlds)
 	return target
 }

@@ -29,6 +29,8 @@ type System struct {
 	Port *int
 	// Policy has the defaults of the roles' policies.
 	Policy Policy
+	// Leader, if not nil, asks the nodes that are not dependencies and whose role has no query.
+	Leader LeaderQuery
 }
 
 // A Role is one kind of node.
@@ -42,6 +44,8 @@ type Role struct {
 	Health             func(context.Context, cluster.Cluster, cluster.Node) error
 	// Ready, if not nil, returns nil once the nodes are ready for the next role.
 	Ready func(context.Context, cluster.Cluster, []cluster.Node) error
+	// Leader, if not nil, asks the nodes whether they lead their role.
+	Leader LeaderQuery
 
 	// Settings is the result of [Inherit].
 	Settings Settings
@@ -89,6 +93,13 @@ func (s System) role(name string) Role {
 		return s.Roles[0]
 	}
 	return xslices.Find(s.Roles, func(r Role) bool { return r.Name == name })
+}
+
+func (s System) roleOf(c cluster.Cluster, node cluster.Node) Role {
+	if len(s.Roles) == 1 {
+		return s.Roles[0]
+	}
+	return s.role(c.Role(node))
 }
 
 // Topology returns the roles of so many nodes.

@@ -6,6 +6,15 @@ type Dialect struct {
 
 	// ExtraPortsFollowMain refuses a main port that leaves no room for the extra ports after it.
 	ExtraPortsFollowMain bool
+
+	// AsksStoppedNodes sends the leader query to nodes that are paused or down too. A command may answer for those.
+	AsksStoppedNodes bool
+	// AbandonsSlowNodes ends a leader query before its deadline. Otherwise each node's query must end with its context.
+	AbandonsSlowNodes bool
+	// NoLeaderIsError makes Leaderships return leadership.ErrNoLeader if every node says no, instead of no claims.
+	NoLeaderIsError bool
+	// SetsLeader gives the target Leader and Leaders besides Leaderships.
+	SetsLeader bool
 }
 
 // Names are what the user calls the fields of a [Role].

@@ -1,0 +1,147 @@
+package description
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
+)
+
+// A LeaderQuery returns one node's claims to lead, or none if the node says that it does not. It is called for all nodes at once.
+type LeaderQuery func(context.Context, cluster.Cluster, cluster.Node) ([]harness.Leadership, error)
+
+// patientPercent is how much of its time a query waits for slow nodes. The rest lets the other nodes' answers reach the caller.
+const patientPercent = 80
+
+// HasLeader reports whether the system or one of its roles has a leader query.
+func (s System) HasLeader() bool {
+	return s.Leader != nil || slices.ContainsFunc(s.Roles, func(r Role) bool { return r.Leader != nil })
+}
+
+func (s System) addLeaderQueries(target *harness.Target) {
+	if !s.HasLeader() {
+		return
+	}
+	target.Leaderships = s.leaderships
+	if s.Dialect.SetsLeader {
+		target.Leader, target.Leaders = s.leader, s.leaders
+	}
+}
+
+// leader is harness.Target.Leader. It chooses a shard at random, so that faults reach all of them, and returns the node that
+// leads it in the highest term.
+func (s System) leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
+	claims, err := s.leaderships(ctx, c)
+	if len(claims) == 0 {
+		return "", cmp.Or(err, leadership.ErrNoLeader)
+	}
+	return newest(claims, claims[rand.N(len(claims))].Shard).Node, nil
+}
+
+// leaders is harness.Target.Leaders. The nodes in the highest term come first. A deposed leader is left out only if it names
+// its shard: otherwise a lower term may be that of another shard.
+func (s System) leaders(ctx context.Context, c cluster.Cluster) ([]cluster.Node, error) {
+	claims, err := s.leaderships(ctx, c)
+	leaders := xslices.FilterMap(claims, func(claim harness.Leadership) (cluster.Node, bool) {
+		deposed := claim.Shard != "" && claim.Term < newest(claims, claim.Shard).Term
+		return claim.Node, !deposed
+	})
+	return xslices.Distinct(leaders), err
+}
+
+// newest returns the first of the claims to a shard, of which there must be one.
+func newest(claims []harness.Leadership, shard string) harness.Leadership {
+	return claims[slices.IndexFunc(claims, func(claim harness.Leadership) bool { return claim.Shard == shard })]
+}
+
+// leaderships is harness.Target.Leaderships. It returns the claims, highest term first. A node that fails to answer is an
+// error only if no other node leads.
+func (s System) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.Leadership, error) {
+	nodes := xslices.Filter(c.Nodes(), func(node cluster.Node) bool { return s.isAsked(c, node) })
+	var claims []harness.Leadership
+	var failure error
+	for i, answer := range s.askAll(ctx, c, nodes) {
+		if answer.err != nil {
+			failure = fmt.Errorf("%s: %w", nodes[i], answer.err)
+		} else {
+			claims = append(claims, answer.claims...)
+		}
+	}
+	switch {
+	case len(claims) > 0:
+		slices.SortStableFunc(claims, func(a, b harness.Leadership) int { return cmp.Compare(b.Term, a.Term) })
+		return claims, nil
+	case failure != nil: // That node may lead, so this is not ErrNoLeader.
+		return nil, fmt.Errorf("no node reports being the leader; %w", failure)
+	case !s.Dialect.NoLeaderIsError:
+		return nil, nil
+	case len(nodes) == 0:
+		return nil, leadership.ErrNoLeader
+	}
+	return nil, fmt.Errorf("%w; %s reports that it is not the leader", leadership.ErrNoLeader, nodes[0])
+}
+
+// isAsked reports whether the leader query goes to a node.
+func (s System) isAsked(c cluster.Cluster, node cluster.Node) bool {
+	if !s.Dialect.AsksStoppedNodes && c.State(node) != cluster.Running {
+		return false
+	}
+	role := s.roleOf(c, node)
+	return role.Leader != nil || s.Leader != nil && !role.Dependency
+}
+
+type leaderAnswer struct {
+	claims []harness.Leadership
+	err    error
+}
+
+// askAll asks the nodes at once, and returns their answers in order.
+func (s System) askAll(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) []leaderAnswer {
+	var abandoned <-chan struct{}
+	if s.Dialect.AbandonsSlowNodes {
+		if deadline, ok := ctx.Deadline(); ok {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)*patientPercent/100)
+			defer cancel()
+		}
+		abandoned = ctx.Done()
+	}
+	pending := xslices.Map(nodes, func(node cluster.Node) chan leaderAnswer {
+		answer := make(chan leaderAnswer, 1)
+		go func() { answer <- s.ask(ctx, c, node) }()
+		return answer
+	})
+	return xslices.Map(pending, func(answer chan leaderAnswer) leaderAnswer {
+		select {
+		case arrived := <-answer:
+			return arrived
+		case <-abandoned:
+		}
+		if len(answer) > 0 { // It arrived while an earlier node hung.
+			return <-answer
+		}
+		return leaderAnswer{err: ctx.Err()}
+	})
+}
+
+// ask asks one node. A role with a query has leaders of its own, so its name becomes part of each shard's.
+func (s System) ask(ctx context.Context, c cluster.Cluster, node cluster.Node) leaderAnswer {
+	role := s.roleOf(c, node)
+	if role.Leader == nil {
+		claims, err := s.Leader(ctx, c, node)
+		return leaderAnswer{claims, err}
+	}
+	claims, err := role.Leader(ctx, c, node)
+	for i, claim := range claims {
+		claims[i].Shard = strings.TrimSuffix(role.Name+"/"+claim.Shard, "/")
+	}
+	return leaderAnswer{claims, err}
+}
