@@ -16,6 +16,9 @@ var dialect = description.Dialect{
 	Names: description.Names{
 		Nodes: "Nodes", Port: "Port", Restart: "Restart", StopSignal: "StopSignal", StopGracePeriod: "StopGracePeriod",
 	},
+	AlwaysListens:     true,
+	LeaderUsesPort:    true,
+	LeaderOnlyAdvice:  "set System.LeaderOnly",
 	AbandonsSlowNodes: true,
 }
 

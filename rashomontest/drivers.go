@@ -15,7 +15,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // Drivers are a test that a system already has, such as an importer and a final count. They replace the client, or run
@@ -120,8 +119,5 @@ func (s System) useDrivers(target *harness.Target, hasSteps bool) error {
 		return fmt.Errorf("invalid System.Drivers: %w", err)
 	}
 	target.Drivers = pair.Plan
-	if s.Dial == nil {
-		target.Defaults.Workload = cmp.Or(s.Workload, driverrun.Workload)
-	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
+	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
@@ -192,17 +193,12 @@ func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Targe
 	roles := s.describeRoles()
 	target := harness.Target{
 		Name: s.name(), Ports: s.Ports, Services: cluster.Services{HostNames: s.HostNames}, World: s.world(roles),
-		Ready:      func(ctx context.Context, c cluster.Cluster) error { return s.ready(ctx, c, roles.Serving(c), model) },
 		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, TombstoneLifetime: s.TombstoneLifetime, StartRestarts: s.StartRestarts,
 		Program: s.program, Open: s.open, NoCASOfMissingKeys: s.NoCASOfMissingKeys,
 		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
 	}
-	if s.Dial == nil && s.Drivers.isZero() && !hasSteps {
-		target.Defaults.Workload = cmp.Or(s.Workload, driverrun.NoLoad)
-		if !roles.HasLeader() && s.Probe.Read == nil { // The nodes may have no port.
-			target.Ready = func(context.Context, cluster.Cluster) error { return nil }
-		}
-	}
+	roles.Readiness = s.describeReadiness(model)
+	roles.Load = s.load(hasSteps)
 	err := cmp.Or(s.validateRoles(roles), s.useChecks(&target), s.validate(hasSteps), s.useDrivers(&target, hasSteps))
 	if err == nil && s.Compose != nil {
 		err = s.useCompose(&target)
@@ -237,8 +233,12 @@ func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Targe
 	return target, nil
 }
 
+func (s System) load(hasSteps bool) description.Load {
+	return description.Load{Client: s.Dial != nil, Drivers: !s.Drivers.isZero(), Steps: hasSteps}
+}
+
 func (s System) validate(hasSteps bool) error {
-	hasLoad := s.Dial != nil || !s.Drivers.isZero() || hasSteps
+	hasLoad := s.load(hasSteps) != description.Load{}
 	isObserved := s.describeRoles().HasLeader() || s.Probe.Read != nil || len(s.LogPatterns) > 0
 	switch {
 	case s.Dial == nil && s.Model != nil:

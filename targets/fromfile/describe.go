@@ -20,6 +20,8 @@ var dialect = description.Dialect{
 		Nodes: "count", Port: "port", Restart: "restart", StopSignal: "stop-signal", StopGracePeriod: "stop-grace-period",
 	},
 	ExtraPortsFollowMain: true,
+	LeaderOnlyAdvice:     `add "leader-only: true"`,
+	IsFatal:              isBroken,
 	AsksStoppedNodes:     true,
 	NoLeaderIsError:      true,
 	SetsLeader:           true,
@@ -44,6 +46,15 @@ func explainProblem(p *description.Problem) error {
 		keys = []string{"roles"}
 	}
 	return &entryError{keys, fmt.Errorf("%s: %w", strings.Join(keys, ": "), p.Err)}
+}
+
+// describe returns the description of a valid file.
+func (s *system) describe() description.System {
+	d := s.describeRoles()
+	d.Target = s.settingsOfTarget()
+	d.Readiness = s.describeReadiness()
+	d.Load = description.Load{Client: s.hasClient(), Drivers: s.Drivers != nil}
+	return d
 }
 
 // describeRoles returns as much of the description as is known before the file has been validated.

@@ -18,7 +18,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/feature/antithesis"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 
@@ -173,17 +172,8 @@ func (s *system) driverPair() (pair drivers.Pair) {
 // withDrivers completes a target whose Services and Ready have been set.
 func (s *system) withDrivers(target harness.Target) (harness.Target, error) {
 	d := s.Drivers
-	if d == nil && !s.hasClient() {
-		target.Defaults.Workload = cmp.Or(target.Defaults.Workload, driverrun.NoLoad)
-		if s.Ready.step == nil && s.Probe == nil { // The nodes may have no port.
-			target.Ready = func(context.Context, cluster.Cluster) error { return nil }
-		}
-	}
 	if d == nil {
 		return target, nil
-	}
-	if !s.hasClient() {
-		target.Defaults.Workload = cmp.Or(target.Defaults.Workload, driverrun.Workload)
 	}
 	target.Services.Commands = d.Antithesis || d.container() != ""
 	if d.Antithesis {

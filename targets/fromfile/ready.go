@@ -3,10 +3,7 @@ package fromfile
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"net"
-	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -14,32 +11,50 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
-// accept returns nil once every node that clients ask accepts connections.
-func (f *file) accept(ctx context.Context, c cluster.Cluster) error {
-	for _, node := range f.described.Serving(c) {
-		conn, err := c.Dial(ctx, c.Address(node))
-		if err != nil {
-			return err
+// describeReadiness translates the ready key, or else finds a request among those of the client.
+func (s *system) describeReadiness() (r description.Readiness) {
+	if s.Ready.step != nil {
+		r.Check = func(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) error {
+			return s.allAnswer(ctx, c, s.Ready.step, nodes)
 		}
-		conn.Close()
 	}
-	return nil
+	switch {
+	case s.Client.program != nil:
+		r.Then, r.Prepare = s.recheckPrograms, s.startPrograms
+	case s.Database != nil:
+		r.Check, r.Prepare = s.answers, s.makeTables
+	default:
+		r.Request = s.readyRequest()
+	}
+	return r
 }
 
-// programsReady is harness.Target.Ready for a client program. The program's own check first runs in
-// startPrograms, where one that is broken ends the trial at once. After that, the harness asks again
-// only if a node has restarted, which calls for the whole check.
-func (s *system) programsReady(ctx context.Context, c cluster.Cluster) error {
-	check := s.accept
-	if s.Ready.step != nil {
-		check = s.ready
+// readyRequest returns the request for a client that consists of steps, or nil if it has no suitable one.
+func (s *system) readyRequest() func(context.Context, cluster.Cluster, cluster.Node) error {
+	kind := cmp.Or(s.Ready.word, history.Read)
+	if s.Ready.word == "" && s.Client.steps[kind] == nil {
+		kind = kv.Get
 	}
-	if err := check(ctx, c); err != nil {
-		return err
+	if s.Client.steps[kind] == nil {
+		return nil
 	}
+	return func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
+		client := s.direct(c, node)
+		defer client.Close()
+		if _, err := client.Invoke(ctx, readiness(kind)); err != nil {
+			return fmt.Errorf("client: %s: %s: %w", kind, node, err)
+		}
+		return nil
+	}
+}
+
+// recheckPrograms repeats a client program's own check. That first runs in startPrograms, where a program that is broken ends
+// the trial at once. After that, the harness asks again only if a node has restarted, which calls for the whole check.
+func (s *system) recheckPrograms(ctx context.Context, c cluster.Cluster) error {
 	if session := s.sessionOf(c); session.checked.Load() {
 		return s.prepare(ctx, c, session.programs)
 	}
@@ -101,7 +116,7 @@ func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs
 	}
 	if f.LeaderOnly {
 		return until(func(timeout time.Duration) error {
-			return f.anyServes(c, func(node cluster.Node) error { return try(node, timeout) })
+			return f.described.AnyServes(c, func(node cluster.Node) error { return try(node, timeout) })
 		})
 	}
 	for _, node := range f.described.Serving(c) {
@@ -110,7 +125,7 @@ func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs
 			if err == nil || f.Ready.word == "" || !asker.opened {
 				return err
 			}
-			return f.suggestLeaderOnly(ctx, c, err, func(node cluster.Node) error { return try(node, timeout) })
+			return f.described.SuggestLeaderOnly(ctx, c, err, func(node cluster.Node) error { return try(node, timeout) })
 		})
 		if err != nil {
 			return err
@@ -125,67 +140,9 @@ func (f *file) mayBeRestarting(ctx context.Context, c cluster.Cluster) bool {
 		return false
 	}
 	if f.StartRestarts != nil {
-		return *f.StartRestarts > 0 && f.accept(ctx, c) != nil
+		return *f.StartRestarts > 0 && f.described.Listens(ctx, c) != nil
 	}
-	return f.Ready.step == nil && f.accept(ctx, c) != nil // With a ready step, the main port may be unused.
-}
-
-// ready is harness.Target.Ready for clients that are steps, and for a step that asks.
-func (s *system) ready(ctx context.Context, c cluster.Cluster) error {
-	if s.Ready.step != nil {
-		return s.allAnswer(ctx, c, s.Ready.step, s.described.Serving(c))
-	}
-	kind := cmp.Or(s.Ready.word, history.Read)
-	if s.Ready.word == "" && s.Client.steps[kind] == nil {
-		kind = kv.Get
-	}
-	if s.Client.steps[kind] == nil {
-		return s.accept(ctx, c)
-	}
-	try := func(node cluster.Node) error {
-		client := s.direct(c, node)
-		defer client.Close()
-		if _, err := client.Invoke(ctx, readiness(kind)); err != nil {
-			return fmt.Errorf("client: %s: %s: %w", kind, node, err)
-		}
-		return nil
-	}
-	if s.LeaderOnly {
-		if err := s.accept(ctx, c); err != nil {
-			return err
-		}
-		return s.anyServes(c, try)
-	}
-	for _, node := range s.described.Serving(c) {
-		if err := try(node); err != nil {
-			return s.suggestLeaderOnly(ctx, c, err, try)
-		}
-	}
-	return nil
-}
-
-// suggestLeaderOnly adds a hint to the error of a node's readiness check, if the node was reachable and
-// exactly one node passes the check.
-func (f *file) suggestLeaderOnly(ctx context.Context, c cluster.Cluster, err error, try func(cluster.Node) error) error {
-	if isBroken(err) || errors.As(err, new(*net.OpError)) || ctx.Err() != nil {
-		return err
-	}
-	passed := slices.DeleteFunc(f.described.Serving(c), func(node cluster.Node) bool { return ctx.Err() != nil || try(node) != nil })
-	if len(passed) != 1 || len(f.described.Serving(c)) == 1 || ctx.Err() != nil {
-		return err
-	}
-	return fmt.Errorf(`%w; only %s serves requests, so if that is the leader, add "leader-only: true"`, err, passed[0])
-}
-
-// anyServes returns nil if try succeeds on some node that clients ask, and otherwise its last error.
-func (f *file) anyServes(c cluster.Cluster, try func(cluster.Node) error) (err error) {
-	for _, node := range f.described.Serving(c) {
-		err = try(node)
-		if err == nil || isBroken(err) {
-			break
-		}
-	}
-	return err
+	return f.Ready.step == nil && f.described.Listens(ctx, c) != nil // With a ready step, the main port may be unused.
 }
 
 // readyKey is used by no workload.

@@ -53,6 +53,12 @@ func (f *file) simulationReason() string {
 	return nodes + " are Go packages (--world " + world + " runs them as real processes)"
 }
 
+// simulatesOwnAddresses reports whether the file asks for the simulation of programs, not images, that need an address each.
+func (f *file) simulatesOwnAddresses() bool {
+	needsAddresses := f.firstOfRoles(f.needsAddresses) != ""
+	return f.Trial.World == worldrules.Sim && needsAddresses && !slices.ContainsFunc(f.inherited, f.simulatesImage)
+}
+
 // simulatesImage reports whether the nodes use their image in the simulation. They do if they would in their default world.
 func (f *file) simulatesImage(r role) bool {
 	return !r.runsOnHost() || !r.Image.isEmpty() && f.Trial.World == worldrules.Docker || r.lacksProgram ||

@@ -84,11 +84,11 @@ func (r registerClient) CompareAndSet(ctx context.Context, key string, old, new 
 	return client.CompareAndSet(ctx, key, old, new)
 }
 
-// answers is harness.Target.Ready: every node leads to a database that answers.
-func (s *system) answers(ctx context.Context, c cluster.Cluster) error {
+// answers returns nil if each of the nodes leads to a database that answers.
+func (s *system) answers(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) error {
 	d := s.direct(c, "")
 	defer d.Close()
-	for _, node := range s.described.Serving(c) {
+	for _, node := range nodes {
 		at, err := s.leadsTo(ctx, d, s.question(c, node))
 		if err == nil {
 			err = at.PingContext(ctx)
@@ -103,7 +103,7 @@ func (s *system) answers(ctx context.Context, c cluster.Cluster) error {
 // makeTables is harness.Target.Prepare.
 func (s *system) makeTables(ctx context.Context, c cluster.Cluster) error {
 	if s.LeaderOnly {
-		return s.anyServes(c, func(node cluster.Node) error { return s.makeTablesAt(ctx, c, node) })
+		return s.described.AnyServes(c, func(node cluster.Node) error { return s.makeTablesAt(ctx, c, node) })
 	}
 	return s.makeTablesAt(ctx, c, s.described.Serving(c)[0])
 }

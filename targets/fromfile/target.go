@@ -47,9 +47,28 @@ func Target(word string) (harness.Target, error) {
 	if err != nil {
 		return harness.Target{}, err
 	}
-	s, chosen := &system{file: f}, f.chosen
+	s := &system{file: f}
+	world, reason := f.world()
+	for i, r := range f.inherited {
+		f.inherited[i].lacksProgram = f.onlyInImage(r) != ""
+	}
+	described := s.describe()
+	described.Target.World, described.Target.WorldReason = world, reason
+	target := described.Build(f.commandObstacle(), sim.World(), netnsWorld())
+	if target.World != nil {
+		target.WorldReason = cmp.Or(target.WorldReason, f.simulationReason())
+	}
+	declared := traits.Of(&target)
+	declared.WorldFollowsFaults, declared.InstallBuildsClients = true, true
+	return s.withDrivers(target)
+}
+
+// settingsOfTarget translates the keys that need no rule of the description.
+func (s *system) settingsOfTarget() harness.Target {
+	f, chosen := s.file, s.chosen
 	target := harness.Target{
-		Name: f.Name, Options: f.canonical, File: f.path, Claim: f.Claims, Lacks: f.Lacks, Ports: f.Ports, LogFiles: f.Logs.Files, Elected: f.Logs.Elected.Regexp,
+		Name: f.Name, Options: f.canonical, File: f.path, Claim: f.Claims, Lacks: f.Lacks, Ports: f.Ports,
+		LogFiles: f.Logs.Files, Elected: f.Logs.Elected.Regexp, LeaderOnly: f.LeaderOnly,
 		Program: s.runs(chosen), Settings: f.settings(), Defaults: f.Trial.defaults(filepath.Dir(f.path)),
 	}
 	if to := chosen[upgrade]; to != "" {
@@ -57,35 +76,24 @@ func Target(word string) (harness.Target, error) {
 		other[version] = to
 		target.Upgrade = &harness.Upgrade{From: chosen[version], To: to, Program: s.runs(other), Final: f.Downgrade != nil && !*f.Downgrade}
 	}
-	target.World, target.WorldReason = f.world()
-	for i, r := range f.inherited {
-		f.inherited[i].lacksProgram = f.onlyInImage(r) != ""
-	}
-	if f.Trial.World == worldrules.Sim && f.Port == nil && f.firstOfRoles(f.needsAddresses) != "" && !slices.ContainsFunc(f.inherited, f.simulatesImage) {
+	if f.simulatesOwnAddresses() {
 		target.Services.Port = worldrules.UsualPort // with which simulated programs have addresses of their own
 	}
 	if f.project != nil {
 		target.Services, target.Notes = f.project.Services, f.project.Notes
 	}
-	described := s.describeRoles()
-	target.LeaderOnly = f.LeaderOnly
-	described.Target = target
-	target = described.Build(f.commandObstacle(), sim.World(), netnsWorld())
-	if target.World != nil {
-		target.WorldReason = cmp.Or(target.WorldReason, f.simulationReason())
-	}
-	declared := traits.Of(&target)
-	declared.WorldFollowsFaults, declared.InstallBuildsClients, declared.PrepareChecksReadiness = true, true, true
 	target.Install = f.install()
 	if f.StartRestarts != nil {
 		target.StartRestarts = cmp.Or(*f.StartRestarts, -1)
 	}
 	target.NoFailover = f.Failover != nil && !*f.Failover
-	target.Probe, target.Sometimes = s.probe(), f.Logs.sometimes()
+	target.Probe = s.probe()
+	target.Sometimes = f.Logs.sometimes()
 	target.NoCASOfMissingKeys = f.CASMissingKeys != nil && !*f.CASMissingKeys
 	target.TombstoneLifetime = time.Duration(f.Tombstones)
 	target.Maintenance = s.maintenance(f.Maintenance)
-	if target.Faults = s.faults(); len(f.Prepare) > 0 {
+	target.Faults = s.faults()
+	if len(f.Prepare) > 0 {
 		target.Bootstrap = s.bootstrap
 	}
 	compiled := func(p pattern) *regexp.Regexp { return p.Regexp }
@@ -100,19 +108,15 @@ func Target(word string) (harness.Target, error) {
 		if steps := f.Client.steps; steps[history.CompareAndSet] == nil && (steps.haveRegisters() || f.Database == nil) {
 			target.Lacks = []history.Kind{history.CompareAndSet}
 		}
-		target.Ready, target.Open = s.ready, s.open
-		if f.Database != nil {
-			target.Ready, target.Prepare = s.answers, s.makeTables
-		}
-		return s.withDrivers(target)
+		target.Open = s.open
+		return target
 	}
-	target.Ready, target.Prepare = s.programsReady, s.startPrograms
 	target.Open = func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
 		client := s.sessionOf(c).programs.open(f.seat(c, node))
 		client.servedBy = func(ctx context.Context, server string) { s.servedBy(ctx, c, server) }
 		return client, nil
 	}
-	return s.withDrivers(target)
+	return target
 }
 
 // Fits returns nil, or why the nodes that a file describes cannot run in the world of that name.

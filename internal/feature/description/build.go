@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/world/equivalent"
 )
 
@@ -17,10 +18,12 @@ func (s System) Build(obstacle string, worlds ...cluster.World) harness.Target {
 	target := s.Target
 	target.Roles = s.targetRoles()
 	target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, s.countNodes())
+	target.Defaults.Workload = cmp.Or(target.Defaults.Workload, s.defaultWorkload())
 	if s.Port != nil {
 		target.Services.Port = *s.Port
 	}
 	s.completePrograms(&target)
+	s.addReadiness(&target)
 	s.addLeaderQueries(&target)
 	s.chooseWorld(&target, obstacle, worlds)
 	return target
@@ -54,6 +57,17 @@ func (s System) countNodes() int {
 		return 0
 	}
 	return xslices.Sum(s.Roles, func(r Role) int { return r.Nodes })
+}
+
+// defaultWorkload returns the workload of a system without a client, or else "".
+func (s System) defaultWorkload() string {
+	switch {
+	case s.Load == Load{}:
+		return driverrun.NoLoad
+	case s.Load.Drivers && !s.Load.Client:
+		return driverrun.Workload
+	}
+	return ""
 }
 
 // completePrograms completes the programs of the nodes, of their upgrade and of their companions.

@@ -30,7 +30,15 @@ type System struct {
 	// Policy has the defaults of the roles' policies.
 	Policy Policy
 	// Leader, if not nil, asks the nodes that are not dependencies and whose role has no query.
-	Leader LeaderQuery
+	Leader    LeaderQuery
+	Readiness Readiness
+	Load      Load
+}
+
+// A Load says what sends requests to the nodes.
+type Load struct {
+	// Steps are those of a scenario.
+	Client, Drivers, Steps bool
 }
 
 // A Role is one kind of node.

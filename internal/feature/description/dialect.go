@@ -7,6 +7,15 @@ type Dialect struct {
 	// ExtraPortsFollowMain refuses a main port that leaves no room for the extra ports after it.
 	ExtraPortsFollowMain bool
 
+	// AlwaysListens requires a serving node to accept connections on its main port even if it answers requests.
+	AlwaysListens bool
+	// LeaderUsesPort means that the leader query goes to a node's main port, so that the start must wait for that.
+	LeaderUsesPort bool
+	// LeaderOnlyAdvice says how to declare that only the leader serves.
+	LeaderOnlyAdvice string
+	// IsFatal, if not nil, reports whether a request failed because the client is wrong, so that no other node would do better.
+	IsFatal func(error) bool
+
 	// AsksStoppedNodes sends the leader query to nodes that are paused or down too. A command may answer for those.
 	AsksStoppedNodes bool
 	// AbandonsSlowNodes ends a leader query before its deadline. Otherwise each node's query must end with its context.
