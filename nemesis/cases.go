@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // A caseCard is one case of a schedule, before it has its times and victims.
@@ -41,7 +42,7 @@ func (s Schedule) Cases(nodes int) []time.Duration {
 	return xslices.Map(s.caseCards(cluster.Names(nodes)), s.holdOf)
 }
 
-func (s Schedule) holdOf(c caseCard) time.Duration { return cmp.Or(c.length, s.cases.Hold) }
+func (s Schedule) holdOf(c caseCard) time.Duration { return cmp.Or(c.Length, s.cases.Hold) }
 
 // caseCards returns one round of cases, the most important first: the leader cut off, a follower cut off, the leader
 // killed, and the leader under each other family that takes nodes away. It uses only the schedule's own faults.
@@ -178,7 +179,7 @@ func (s Schedule) planCases(stage harness.Stage, layout *roleLayout) (faults []f
 			faults, end = append(faults, f), f.end+s.cases.Rest
 		case i < len(round):
 			event := f.event(history.Skip)
-			event.Shape = cmp.Or(event.Shape, cases.Word) // A skip without a shape would stand for the whole family.
+			event.Shape = cmp.Or(event.Shape, faulttext.CasesWord) // A skip without a shape would stand for the whole family.
 			event.Reason = "there was no time for this case; raise the duration, or go test's -timeout"
 			skipped = append(skipped, event)
 		}

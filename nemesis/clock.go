@@ -38,7 +38,7 @@ const jumpMode = "jump"
 
 // validateOffset rejects offset= where it would have no effect.
 func (p pick) validateOffset() error {
-	if p.offset != 0 && (!p.family.row().Takes(family.Offset) || len(p.modes) == 0) {
+	if p.Offset != 0 && (!p.family.row().Takes(family.Offset) || len(p.modes) == 0) {
 		return errors.New("offset= applies only to a clock that jumps")
 	}
 	return nil

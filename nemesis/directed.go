@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 const (
@@ -78,7 +79,7 @@ type round struct {
 
 // Inject implements drivers.Faults.
 func (o *orders) Inject(words string) error {
-	for _, word := range split(words) {
+	for _, word := range faulttext.Split(words) {
 		p, err := parseWord(word, o.known)
 		if err == nil {
 			err = o.order(p)
@@ -131,7 +132,7 @@ func (o *orders) deal(p pick) (fault, error) {
 	}
 	decks, skipped := Schedule{picks: []pick{p}}.decks(nodes, layoutOf(o.ctx, stage))
 	switch {
-	case p.every != 0:
+	case p.Every != 0:
 		return fault{}, errors.New("a step injects one fault, so every= does not apply")
 	case p.family.row().NeedsSavedDisks && o.unsaved != nil:
 		return fault{}, fmt.Errorf("cannot save the disks: %w", o.unsaved)
@@ -144,13 +145,13 @@ func (o *orders) deal(p pick) (fault, error) {
 	if f.shape.rolls && stage.Serves == nil {
 		return f, errors.New("a rolling restart waits for the clients of a workload; add one, or stop and heal each node in turn")
 	} else if f.shape.rolls {
-		f.length = cmp.Or(f.length, rollingDowntime)
+		f.Length = cmp.Or(f.Length, rollingDowntime)
 	}
 	f.order, f.ordered = shuffled(stage.Rand, nodes), true
-	if f.delay != 0 {
-		f.Condition = cluster.Condition{Delay: f.delay}
+	if f.Delay != 0 {
+		f.Condition = cluster.Condition{Delay: f.Delay}
 	}
-	if f.writes == 0 {
+	if f.Writes == 0 {
 		f.write.Skipped = 0
 	}
 	return f, nil
@@ -186,7 +187,7 @@ func (o *orders) begin() *round {
 func (r *round) take(f fault, controls drivers.Controls, answer chan<- error) {
 	r.lastFault++
 	f.number, f.begin = r.lastFault, r.now()
-	f.end = f.begin + min(cmp.Or(f.length, untilHealed), untilHealed)
+	f.end = f.begin + min(cmp.Or(f.Length, untilHealed), untilHealed)
 	r.pending[f.number] = answer
 	r.clients = r.clients || slices.Contains(f.requires(), cluster.ClientFault)
 	if f.moment == noMoment {

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
@@ -162,7 +163,7 @@ func families(own []Family) ([]*Family, error) {
 var isName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,19}$`)
 
 // reserved are words of schedules and of reports that name no family.
-var reserved = []string{"none", "all", "overlap", livenessWord, "rooms", "crash", "other"}
+var reserved = slices.Concat(faulttext.Keywords, []string{faulttext.RoomsWord, "crash", "other"})
 
 func (f *Family) validate() error {
 	switch {

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/world/portlinks"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
@@ -24,7 +25,7 @@ type injection struct {
 	processes string         // hit alone, by name; empty means whole nodes
 	clients   bool           // links between clients and nodes are hit
 	moment    history.Moment // that is waited for; or noMoment
-	optional  bool           // the word has ifSupported
+	optional  bool           // the word has if-supported
 	holds     bool           // its mode acts on one connection
 	options
 	selector
@@ -53,8 +54,8 @@ func (i injection) requires() []cluster.Fault {
 // unsupported returns why the world cannot inject it, in a line.
 func (i injection) unsupported(ctx context.Context, world cluster.World) error {
 	needs := i.requires()
-	if i.port != "" {
-		needs = append(slices.Clip(needs), portlinks.Fault(i.port))
+	if i.Port != "" {
+		needs = append(slices.Clip(needs), portlinks.Fault(i.Port))
 	}
 	for _, need := range needs {
 		if err := world.Supports(ctx, need); err != nil && need == sites.Fault {
@@ -91,11 +92,11 @@ func (i injection) possible(s Shape, nodes []cluster.Node, roles *roleLayout) er
 func (i injection) findsNodes(s Shape, nodes []cluster.Node, roles *roleLayout) error {
 	t := cmp.Or(roles, new(roleLayout)).Topology
 	switch {
-	case i.role != "" && len(t.With(i.role, nodes)) == 0:
-		return fmt.Errorf("no node has the role %s", i.role)
-	case i.to != "" && i.otherEnd(nodes, t) == nil:
-		return fmt.Errorf("to=%s names neither a role nor nodes of the cluster", i.to)
-	case i.role+i.to != "" && len(roles.place(pick{injection: i}, s, nodes)) == 0:
+	case i.Role != "" && len(t.With(i.Role, nodes)) == 0:
+		return fmt.Errorf("no node has the role %s", i.Role)
+	case i.To != "" && i.otherEnd(nodes, t) == nil:
+		return fmt.Errorf("to=%s names neither a role nor nodes of the cluster", i.To)
+	case i.Role+i.To != "" && len(roles.place(pick{injection: i}, s, nodes)) == 0:
 		return fmt.Errorf("%s needs at least %d nodes in the role, but it has fewer", s.Name, s.AtLeast)
 	}
 	return nil
@@ -105,6 +106,7 @@ func (i injection) findsNodes(s Shape, nodes []cluster.Node, roles *roleLayout) 
 type pick struct {
 	injection
 	word   string
+	parts  faulttext.Fault // of the word
 	shapes []Shape
 	modes  []Mode // to draw from
 	whole  bool   // the word names no shape
@@ -144,7 +146,7 @@ func refusal(ctx context.Context, stage harness.Stage) func(injection) bool {
 		}
 		s := skip{family: i.family.Name, reason: why.Error()}
 		if i.optional { // only a skip without a shape makes the run vacuous
-			s.shape = ifSupported
+			s.shape = faulttext.IfSupported
 		}
 		if !reported[s] {
 			stage.Record(history.Event{Type: history.Skip, Family: s.family, Shape: s.shape, Reason: s.reason})
@@ -197,7 +199,7 @@ func (f fault) event(what history.EventType) history.Event {
 		Mode:      f.mode,
 		Nodes:     f.hit.Nodes,
 		Role:      f.victimRole,
-		Port:      f.port,
+		Port:      f.Port,
 		Processes: f.processes,
 		Planned:   f.begin,
 		Detail:    f.Effect.String(),
@@ -212,7 +214,7 @@ func (f fault) event(what history.EventType) history.Event {
 	}
 	event.Links = xslices.Map(f.hit.Links, cluster.Link.String)
 	if moment := f.moment; moment != noMoment {
-		moment.Writer, moment.Line, moment.After = f.sighting.node, f.sighting.line, f.after
+		moment.Writer, moment.Line, moment.After = f.sighting.node, f.sighting.line, f.After
 		event.Moment = &moment
 	}
 	f.Effect.record(&event)

@@ -31,15 +31,15 @@ func (p pick) validateHold() error {
 	row := p.family.row()
 	cuts := p.holds && p.modes[0].Name == sites.Cut
 	switch {
-	case !p.holds && (p.writes != 0 || p.quiet != 0):
+	case !p.holds && (p.Writes != 0 || p.Quiet != 0):
 		return errors.New("writes= and quiet= apply only to latency:stall and loss:cut, and writes= also to lostreply")
-	case p.quiet != 0 && !row.Takes(family.Quiet):
+	case p.Quiet != 0 && !row.Takes(family.Quiet):
 		return fmt.Errorf("quiet= does not apply to %s", row.Name)
-	case p.failover != 0 && (!p.holds || !row.Takes(family.Failover)):
+	case p.Failover != 0 && (!p.holds || !row.Takes(family.Failover)):
 		return errors.New("failover= applies only to latency:stall")
-	case p.holds && p.delay != 0:
+	case p.holds && p.Delay != 0:
 		return errors.New("a stall lasts until it heals; use for= instead of delay=")
-	case cuts && p.length != 0:
+	case cuts && p.Length != 0:
 		return errors.New("a cut is over at once, so it cannot be combined with for=")
 	}
 	return nil
@@ -52,14 +52,14 @@ func (p *player) hold(ctx context.Context, f fault) {
 		p.skip(f, sites.ErrNoHolds)
 		return
 	}
-	if f.failover != 0 && p.stage.Leader == nil {
+	if f.Failover != 0 && p.stage.Leader == nil {
 		p.skip(f, errors.New("failover= needs a target that says who leads"))
 		return
 	}
 	p.steps = slices.DeleteFunc(p.steps, func(s step) bool { return s.heal && s.fault.number == f.number })
 	began, set := make(chan sites.HeldWrite, 1), time.Now()
 	wait := min(max(f.end-f.begin, f.write.Waited+minWriteWait), p.stage.Duration-p.now())
-	f.release = holder.Hold(sites.Hold{Links: f.hit.Links, Quiet: f.quiet, Skip: f.write.Skipped, Cut: f.cutsAtOnce(), Reply: f.family.row().LosesReply, Began: began})
+	f.release = holder.Hold(sites.Hold{Links: f.hit.Links, Quiet: f.Quiet, Skip: f.write.Skipped, Cut: f.cutsAtOnce(), Reply: f.family.row().LosesReply, Began: began})
 	p.inForce[f.number], p.busy[f.number] = f, false
 	go func() {
 		var write sites.HeldWrite
@@ -96,7 +96,7 @@ func (p *player) endWait(ctx context.Context, f fault, set time.Time, write site
 	} else {
 		f.victimRole = p.topology.Roles[write.Link.To]
 	}
-	f.write = history.HeldWrite{Bytes: write.Bytes, Quiet: f.quiet, Skipped: write.Skipped, Waited: write.At.Sub(set)}
+	f.write = history.HeldWrite{Bytes: write.Bytes, Quiet: f.Quiet, Skipped: write.Skipped, Waited: write.At.Sub(set)}
 	event := f.event(history.Inject)
 	event.Took = time.Since(write.At)
 	if event.Moment != nil {
@@ -109,7 +109,7 @@ func (p *player) endWait(ctx context.Context, f fault, set time.Time, write site
 	} else {
 		f.end = min(from+f.end-f.begin, p.stage.Duration)
 	}
-	if release := f.release; f.failover != 0 {
+	if release := f.release; f.Failover != 0 {
 		number, linger := f.number, f.linger
 		stop := concurrently.Start(ctx, func(watching context.Context) {
 			if p.awaitNewLeader(watching) && concurrently.Sleep(watching, linger) {

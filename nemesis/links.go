@@ -65,7 +65,7 @@ type portLink struct {
 func (p *player) setLinks(ctx context.Context, links []cluster.Link, without int) error {
 	ports := []string{""}
 	for _, f := range p.others(0) {
-		ports = append(ports, f.port)
+		ports = append(ports, f.Port)
 	}
 	for _, port := range xslices.Distinct(ports) {
 		if err := p.applyConditions(ctx, links, port, wantedConditions(p.others(without), port)); err != nil {
@@ -80,8 +80,8 @@ func wantedConditions(faults []fault, port string) map[cluster.Link]cluster.Cond
 	want, own := map[cluster.Link]cluster.Condition{}, map[cluster.Link]bool{}
 	for _, f := range faults {
 		for _, link := range f.hit.Links {
-			if f.port == "" || f.port == port {
-				want[link], own[link] = together(want[link], f.Condition), own[link] || f.port == port
+			if f.Port == "" || f.Port == port {
+				want[link], own[link] = together(want[link], f.Condition), own[link] || f.Port == port
 			}
 		}
 	}

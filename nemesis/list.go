@@ -48,10 +48,10 @@ func List(own ...Family) []Entry {
 		Entry{"latency:stall:writes=8", "stall or cut at one of the next 8 writes, instead of the next"},
 		Entry{"latency:stall:quiet=300ms", "stall or cut only a connection that is new, or has sent nothing for this long"},
 		Entry{"latency:stall:for=5s:failover=200ms", "heal a stall up to 200 ms after the next change of leader, if that comes first"},
-		Entry{"clock:" + ifSupported, "go on without the fault, and say so, where the world cannot inject it; works with other faults too"},
+		Entry{"clock:if-supported", "go on without the fault, and say so, where the world cannot inject it; works with other faults too"},
 		Entry{"all", "every fault that the world supports, except " + plural.And(byName)},
 		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
-		Entry{livenessWord, "finally heal only a majority of the nodes and require it to serve, as in partition,kill,liveness"},
+		Entry{"liveness", "finally heal only a majority of the nodes and require it to serve, as in partition,kill,liveness"},
 		Entry{"partition,kill,cases:for=4s:rest=2s", "begin with the long faults of a comparison, and keep clients on their side of partitions"},
 		Entry{"none", "inject no faults"})
 }
@@ -88,7 +88,7 @@ func (f *Family) describe(victims string) string {
 // listSelectors gives an example of each selector that only some families accept.
 func (f *Family) listSelectors() (list []Entry) {
 	if f.row().Takes(family.Rooms) {
-		list = append(list, Entry{roomsPrefix + "n1,n2,n3/n4,n5", "partition the named groups of nodes from each other, like separate data centres"})
+		list = append(list, Entry{"rooms:n1,n2,n3/n4,n5", "partition the named groups of nodes from each other, like separate data centres"})
 	}
 	if f.row().Takes(family.Files) {
 		list = append(list, Entry{f.Name + ":n1:snapshots", f.describe("n1") + `, choosing among files whose path contains "snapshots"; works with any variant`})

@@ -16,7 +16,6 @@ import (
 )
 
 const (
-	livenessWord = "liveness"
 	// quorumDraws is the number of random majorities among which the quorum is chosen.
 	quorumDraws = 16
 	// remainderShape names a fault that is the unhealed part of an earlier one.
@@ -67,7 +66,7 @@ func skipLiveness(stage harness.Stage, why error) {
 // correct system can keep such a node as its leader and then answer too late or not at all.
 func (f fault) mayStay() bool {
 	if f.family.On == history.OnLinks {
-		return f.family.Cuts && f.port == "" && !f.shape.clients && !slices.ContainsFunc(f.hit.Links, cluster.Link.OfClients)
+		return f.family.Cuts && f.Port == "" && !f.shape.clients && !slices.ContainsFunc(f.hit.Links, cluster.Link.OfClients)
 	}
 	return f.family.Away && f.processes == "" && !f.shape.atSite && f.family.own() == nil
 }

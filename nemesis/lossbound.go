@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
@@ -46,10 +47,10 @@ const (
 // first half of the phase are therefore small, unless the schedule names their mode.
 func (s Schedule) ForClaim(claim history.Claim) (adapted harness.Nemesis, extra time.Duration) {
 	needs := policy.Of(claim)
-	s.lossBound, s.smallClockErrors = min(needs.Bound(guarantee.FaultsApart), maxOption), needs.Needs(guarantee.SmallClockErrors)
+	s.lossBound, s.smallClockErrors = min(needs.Bound(guarantee.FaultsApart), faulttext.MaxDuration), needs.Needs(guarantee.SmallClockErrors)
 	s.outageBound = 0
 	if needs.Available() != "" {
-		s.outageBound = min(needs.Bound(guarantee.LongFault), maxOption)
+		s.outageBound = min(needs.Bound(guarantee.LongFault), faulttext.MaxDuration)
 	}
 	if s.outageBound > maxExtendedBound { // It must not take the opening from a shorter bound on loss.
 		s.outageBound = 0

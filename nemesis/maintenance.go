@@ -97,7 +97,7 @@ func (l *roleLayout) placeAtOwners(c card, nodes []cluster.Node) (cards []placed
 	}
 	for i, role := range l.declared {
 		if c.family.definedBy(role.Maintenance) {
-			c.role, c.scope = role.Name, scope{nodes: l.With(role.Name, slices.Concat(nodes, l.spares))}
+			c.Role, c.scope = role.Name, scope{nodes: l.With(role.Name, slices.Concat(nodes, l.spares))}
 			cards = append(cards, placedCard{c, turn{i, everyone}})
 		}
 	}

@@ -15,42 +15,15 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // noMoment is that of faults that begin at their planned times.
 var noMoment history.Moment
 
-// newMoment refuses what cannot come, or not be said in a schedule's words.
-func newMoment(node cluster.Node, pattern string) (history.Moment, error) {
-	if node != "" && !isNode.MatchString(node) {
-		return noMoment, fmt.Errorf(`%q is not a node name; write a log trigger as @n1:log:"…" or @log:"…"`, node)
-	}
-	if pattern == "" || strings.ContainsAny(pattern, "\"\n") {
-		return noMoment, errors.New(`log: must be followed by a regular expression in double quotes; write \x22 for a quote inside it`)
-	}
-	_, err := regexp.Compile(pattern)
-	return history.Moment{Node: node, Pattern: pattern}, err
-}
-
-var atMoment = regexp.MustCompile(`(?s)^([^@]*(?:@[^@:]*)?)@(?:([^@:]*):)?log:(.*)$`)
-
-// cutMoment reads FAULT@[NODE:]log:PATTERN, in which quotes may enclose the pattern. A word
-// without a moment is all fault.
-func cutMoment(word string) (fault string, m history.Moment, err error) {
-	if parts := atSite.FindStringSubmatch(word); parts != nil {
-		m, err = newSiteMoment(parts[2], strings.TrimSpace(parts[3]))
-		return parts[1], m, err
-	}
-	parts := atMoment.FindStringSubmatch(word)
-	if parts == nil {
-		return word, noMoment, nil
-	}
-	pattern := strings.TrimSpace(parts[3])
-	if inner := strings.TrimPrefix(pattern, `"`); strings.HasSuffix(inner, `"`) && inner != pattern {
-		pattern = strings.TrimSuffix(inner, `"`)
-	}
-	m, err = newMoment(parts[2], pattern)
-	return parts[1], m, err
+// momentOf returns the moment that a trigger waits for.
+func momentOf(t faulttext.Trigger) history.Moment {
+	return history.Moment{Node: t.Node, Pattern: t.Pattern, Site: t.Site}
 }
 
 // When returns the schedule whose faults begin when any node writes a line to its
@@ -63,8 +36,7 @@ func When(pattern string, schedule Schedule) Schedule { return WhenNode("", patt
 
 // WhenNode is When for lines that this node writes.
 func WhenNode(node cluster.Node, pattern string, schedule Schedule) Schedule {
-	// Quotes end the pattern in a schedule's words.
-	m, err := newMoment(node, strings.NewReplacer(`\\`, `\\`, `\"`, `\x22`, `"`, `\x22`).Replace(pattern))
+	trigger, err := faulttext.LogTrigger(node, faulttext.EscapeQuotes(pattern))
 	if err != nil {
 		panic("nemesis: " + err.Error())
 	}
@@ -74,8 +46,7 @@ func WhenNode(node cluster.Node, pattern string, schedule Schedule) Schedule {
 		if p.moment != noMoment {
 			panic(fmt.Sprintf("nemesis: %s already has a log trigger", p.word))
 		}
-		p.moment = m
-		p.word += "@" + m.String()
+		p.moment, p.parts.Trigger, p.word = momentOf(trigger), trigger, trigger.After(p.word)
 		schedule.add(p)
 	}
 	return schedule
@@ -106,7 +77,7 @@ func newWatch(waiting []fault) *watch {
 	w := &watch{patterns: map[history.Moment]*regexp.Regexp{}, news: make(chan struct{}, 1), last: map[history.Moment]sighting{}}
 	for _, f := range waiting {
 		if f.moment.Site == "" {
-			w.patterns[f.moment] = regexp.MustCompile(f.moment.Pattern) // as newMoment has tried
+			w.patterns[f.moment] = regexp.MustCompile(f.moment.Pattern) // as faulttext.LogTrigger has tried
 		}
 	}
 	return w
@@ -170,13 +141,13 @@ func (p *player) seize(ctx context.Context) {
 			came[f.moment] = sighting{stopped: line.stopped}
 			p.scheduleBreakpoint(f.moment)
 		}
-		begin := time.Since(p.began) + f.after
-		if f.after > 0 && begin >= p.stage.Duration {
+		begin := time.Since(p.began) + f.After
+		if f.After > 0 && begin >= p.stage.Duration {
 			p.skip(f, errors.New("the fault phase ended during the wait after the log line"))
 			continue
 		}
 		p.insert(step{at: min(begin+f.end-f.begin, p.stage.Duration), heal: true, fault: f})
-		if f.after > 0 {
+		if f.After > 0 {
 			p.insert(step{at: begin, fault: f})
 		} else {
 			p.inject(ctx, f)

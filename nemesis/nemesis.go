@@ -55,7 +55,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
@@ -63,7 +62,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // DefaultInterval is the Interval of a Schedule that sets none: seven faults in
@@ -111,8 +110,7 @@ func Partitions(shapes ...string) Schedule { return must(&partition, shapes) }
 // room has a majority and the other one has none. A node in no room keeps all its
 // links. It panics if there are fewer than two rooms, or one node is in two.
 func Rooms(rooms ...[]cluster.Node) Schedule {
-	names := xslices.Map(rooms, func(room []cluster.Node) string { return strings.Join(room, ",") })
-	return Partitions(roomsPrefix + strings.Join(names, "/"))
+	return Partitions(faulttext.RoomsWord + ":" + faulttext.Rooms(rooms...))
 }
 
 // Kills draws from kills with restart of nodes in these roles, or in all if
@@ -166,14 +164,7 @@ func must(f *Family, shapes []string) Schedule {
 	}
 	var s Schedule
 	for _, name := range shapes {
-		word := strings.TrimSuffix(f.Name+":"+name, ":")
-		if strings.HasPrefix(name, "@") {
-			word = f.Name + name
-		}
-		if strings.HasPrefix(name, roomsPrefix) && f.row().Takes(family.Rooms) {
-			word = name
-		}
-		p, err := parseWord(word, builtin)
+		p, err := parseWord(faulttext.Prefixed(f.syntax(), name), builtin)
 		if err != nil {
 			panic("nemesis: " + err.Error())
 		}
@@ -190,7 +181,7 @@ func Combine(schedules ...Schedule) Schedule {
 		all.Interval = cmp.Or(all.Interval, s.Interval)
 		all.Overlap = all.Overlap || s.Overlap
 		all.cases = cmp.Or(all.cases, s.cases)
-		all.limits.maxSkew = cmp.Or(all.limits.maxSkew, s.limits.maxSkew)
+		all.limits.MaxSkew = cmp.Or(all.limits.MaxSkew, s.limits.MaxSkew)
 		all.Liveness = all.Liveness || s.Liveness
 		for _, p := range s.picks {
 			all.add(p)
@@ -222,23 +213,23 @@ func (s Schedule) families() (names []string) {
 // Name is the text from which Parse makes this schedule.
 func (s Schedule) Name() string {
 	if len(s.picks) == 0 {
-		return "none"
+		return faulttext.None
 	}
 	words := xslices.Map(s.picks, func(p pick) string { return p.word })
 	if s.limits.only {
 		words = nil
 	}
-	words = append(words, s.limits.words()...)
+	words = append(words, s.limits.Words()...)
 	if s.Overlap {
-		words = append(words, "overlap")
+		words = append(words, faulttext.Overlap)
 	}
 	if s.Liveness {
-		words = append(words, livenessWord)
+		words = append(words, faulttext.Liveness)
 	}
 	if s.cases.Hold > 0 {
-		words = append(words, s.cases.String())
+		words = append(words, faulttext.Cases(s.cases))
 	}
-	return strings.Join(words, ",")
+	return faulttext.Join(words...)
 }
 
 // Play implements harness.Nemesis. It lasts for stage.Duration.
@@ -275,8 +266,8 @@ func (s Schedule) planFor(stage harness.Stage, layout *roleLayout) ([]fault, []h
 	if s.smallClockErrors {
 		s.limitClockErrors(faults, stage.Duration/2)
 	}
-	if s.limits.maxSkew > 0 || s.lateEffects {
-		limitSkew(faults, cmp.Or(s.limits.maxSkew, skewOfLateEffects), stage.Duration)
+	if s.limits.MaxSkew > 0 || s.lateEffects {
+		limitSkew(faults, cmp.Or(s.limits.MaxSkew, skewOfLateEffects), stage.Duration)
 	}
 	return faults, skipped, err
 }

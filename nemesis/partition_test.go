@@ -78,12 +78,12 @@ func TestPartitionsOfFive(t *testing.T) {
 		show(s)
 	}
 	for name := range fixtures {
-		if strings.HasPrefix(name, roomsPrefix) {
-			s, err := parseRooms(name)
+		if strings.HasPrefix(name, "rooms:") {
+			p, err := parseWord(name, builtin)
 			if err != nil {
 				t.Fatal(err)
 			}
-			show(s)
+			show(p.shapes[0])
 		}
 	}
 	if diff := cmp.Diff(fixtures, got); diff != "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // A replay is a nemesis that has the faults of an earlier run.
@@ -94,7 +95,7 @@ func (s Schedule) customFamilies() (own []Family) {
 	return own
 }
 
-const forever = time.Duration(1<<63 - 1)
+const forever = faulttext.Always
 
 // recorded returns the fault that was injected, with a shape that chooses the
 // same victims again.
@@ -108,8 +109,8 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 		return f, fmt.Errorf("unknown fault family %q or missing fault number; pass custom families to Replay", e.Family)
 	}
 	family := known[i]
-	f.injection = injection{family: family, processes: e.Processes, selector: selector{port: e.Port}}
-	if f.processes != "" && (!family.ByProcess || !isProcess.MatchString(f.processes)) {
+	f.injection = injection{family: family, processes: e.Processes, selector: selector{Port: e.Port}}
+	if f.processes != "" && (!family.ByProcess || !faulttext.IsProcess(f.processes)) {
 		return f, fmt.Errorf("a %s fault cannot be limited to the process %q", e.Family, e.Processes)
 	}
 	var err error
@@ -133,7 +134,7 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 	}
 	f.holds = slices.ContainsFunc(family.Modes, func(m Mode) bool { return m.holds && m.Name == e.Mode })
 	if w := e.Write; w != nil && f.holds {
-		f.quiet, f.write = w.Quiet, history.HeldWrite{Skipped: w.Skipped, Waited: min(max(0, w.Waited), maxOption)}
+		f.Quiet, f.write = w.Quiet, history.HeldWrite{Skipped: w.Skipped, Waited: min(max(0, w.Waited), faulttext.MaxDuration)}
 	}
 	if family.Cuts {
 		f.Condition.Cut = cluster.Cut(e.Mode)
@@ -149,19 +150,21 @@ func recorded(e history.Event, known []*Family) (fault, error) {
 	}
 	f.shape.Choose = func([]cluster.Node) Victims { return hit }
 	atSite := slices.ContainsFunc(family.Shapes, func(s Shape) bool { return s.atSite && s.Name == e.Shape })
-	if e.Shape == writer && e.Moment != nil && family.On != history.OnLinks || atSite { // whoever that is then
+	if e.Shape == faulttext.Writer && e.Moment != nil && family.On != history.OnLinks || atSite { // whoever that is then
 		p := everything(family)
 		if err := p.choose(e.Shape); err != nil || len(p.shapes) == 0 {
 			return f, fmt.Errorf("a %s fault does not support the writer variant", e.Family)
 		}
 		f.shape = p.shapes[0]
 	}
-	if m := e.Moment; m != nil && m.Site != "" {
-		f.after = min(max(0, m.After), maxOption)
-		f.moment, err = newSiteMoment(m.Node, m.Site)
-	} else if m != nil {
-		f.after = min(max(0, m.After), maxOption)
-		f.moment, err = newMoment(m.Node, m.Pattern)
+	if m := e.Moment; m != nil {
+		var trigger faulttext.Trigger
+		if m.Site != "" {
+			trigger, err = faulttext.SiteTrigger(m.Node, m.Site)
+		} else {
+			trigger, err = faulttext.LogTrigger(m.Node, m.Pattern)
+		}
+		f.moment, f.After = momentOf(trigger), min(max(0, m.After), faulttext.MaxDuration)
 	}
 	return f, cmp.Or(err, f.validateSite(f.shape))
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/requested"
 )
 
@@ -13,17 +14,18 @@ func (s Schedule) Requested() requested.Faults {
 		return slices.ContainsFunc(s.picks, func(p pick) bool { return p.word == f.Name })
 	}
 	r := requested.Faults{Name: s.Name(), Cases: s.cases, Timed: s.cases.Hold > 0}
-	r.Limits, r.Without, r.OnlyLimits = s.limits.words(), s.limits.without, s.limits.only
+	r.Limits, r.OnlyLimits = s.limits.Limits, s.limits.only
 	r.All = !slices.ContainsFunc(builtin, func(f *Family) bool { return !f.ByName && !has(f) && !slices.Contains(r.Without, f.Name) })
 	for _, p := range s.picks {
 		name, o := p.family.Name, p.options
 		onlyByName := p.family.row().ByName
 		r.Words = append(r.Words, requested.Word{
 			Text:   p.word,
+			Parts:  p.parts,
 			Family: requested.Family{Name: name, Named: !r.All || p.word != name || onlyByName, IfSupported: p.optional},
-			Whole:  p.word == name || p.word == name+":"+ifSupported,
+			Whole:  p.parts == faulttext.Fault{Family: name, IfSupported: p.optional},
 		})
-		r.Timed = r.Timed || p.moment != noMoment || cmp.Or(o.length, o.every, o.after, o.delay) != 0
+		r.Timed = r.Timed || p.moment != noMoment || cmp.Or(o.Length, o.Every, o.After, o.Delay) != 0
 	}
 	return r
 }

@@ -35,7 +35,7 @@ func (l *roleLayout) place(p pick, shape Shape, nodes []cluster.Node) (cards []p
 	}
 	groups, owned := l.Groups(nodes), l.placeAtOwners(plain, nodes)
 	switch {
-	case p.role+p.to != "":
+	case p.Role+p.To != "":
 		cards = l.placeSelected(plain, nodes)
 	case owned != nil:
 		aims := shape.Leader || shape.Follower
@@ -46,7 +46,7 @@ func (l *roleLayout) place(p pick, shape Shape, nodes []cluster.Node) (cards []p
 		cards = l.placeInGroups(plain, p.whole, nodes)
 	}
 	cards = xslices.Filter(cards, func(c placedCard) bool { return c.scope.fits(shape, nodes) })
-	if len(cards) == 0 && owned == nil && p.role+p.to == "" && (len(groups) == 1 || !p.whole) {
+	if len(cards) == 0 && owned == nil && p.Role+p.To == "" && (len(groups) == 1 || !p.whole) {
 		return []placedCard{{plain, turn{other: everyone}}}
 	}
 	return cards
@@ -59,8 +59,8 @@ func (l *roleLayout) placeSelected(c card, nodes []cluster.Node) (cards []placed
 	switch {
 	case c.shape.members != nil:
 		candidates = append(candidates, c.shape.members)
-	case c.role != "":
-		candidates = append(candidates, l.With(c.role, all))
+	case c.Role != "":
+		candidates = append(candidates, l.With(c.Role, all))
 	default:
 		for _, g := range l.Groups(without(all, c.otherEnd(all, l.Topology))) {
 			if !c.shape.Leader || l.leaders == nil || l.leads(g) {
@@ -71,8 +71,8 @@ func (l *roleLayout) placeSelected(c card, nodes []cluster.Node) (cards []placed
 	for i, own := range candidates {
 		c.scope = scope{nodes: own}
 		switch {
-		case c.to != "" && c.to == c.role:
-		case c.to != "":
+		case c.To != "" && c.To == c.Role:
+		case c.To != "":
 			c.scope.others, c.scope.onlyOthers = c.otherEnd(all, l.Topology), true
 		case c.family.On == history.OnLinks && !c.shape.clients:
 			c.scope.others = without(all, own)
@@ -159,7 +159,7 @@ func (i injection) sparesData() bool {
 
 // spareDependencies removes the dependencies from the victims, unless the fault suits them or names them.
 func (f *fault) spareDependencies(t topology.Topology) error {
-	if f.role != "" || f.shape.members != nil || f.family.On == history.OnLinks || len(f.hit.Nodes) == 0 {
+	if f.Role != "" || f.shape.members != nil || f.family.On == history.OnLinks || len(f.hit.Nodes) == 0 {
 		return nil
 	}
 	tested := t.Tested(f.hit.Nodes)

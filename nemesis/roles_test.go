@@ -106,7 +106,7 @@ func TestSelectorErrors(t *testing.T) {
 func TestPortKeepsTheFaultsOfItsLink(t *testing.T) {
 	a, b := cluster.Link{From: "n1", To: "n2"}, cluster.Link{From: "n2", To: "n1"}
 	delay := func(d time.Duration, port string, links ...cluster.Link) fault {
-		return fault{injection: injection{selector: selector{port: port}}, hit: Victims{Links: links}, Effect: Effect{Condition: cluster.Condition{Delay: d}}}
+		return fault{injection: injection{selector: selector{Port: port}}, hit: Victims{Links: links}, Effect: Effect{Condition: cluster.Condition{Delay: d}}}
 	}
 	faults := []fault{delay(1, "", a, b), delay(10, "peer", a), delay(100, "main", b)}
 	for port, want := range map[string]map[cluster.Link]cluster.Condition{

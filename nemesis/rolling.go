@@ -36,7 +36,7 @@ func (p *player) beginRoll(f fault) error {
 	}
 	order := p.present(f.order)
 	p.roll = &roll{current: f, remaining: order[1:], downtime: max(min(f.end, p.stage.Duration+p.postponed)-f.begin, 0)}
-	if f.length == 0 {
+	if f.Length == 0 {
 		p.roll.downtime /= time.Duration(len(order))
 		p.insert(step{at: p.now() + p.roll.downtime, heal: true, fault: f})
 	}

@@ -32,10 +32,10 @@ func (s Schedule) CheckDuration(duration time.Duration) error {
 		}
 	}
 	for _, p := range s.picks {
-		if p.every == 0 {
+		if p.Every == 0 {
 			continue
 		}
-		if faults += min(int64(duration/p.every), maxFaults); faults >= maxFaults {
+		if faults += min(int64(duration/p.Every), maxFaults); faults >= maxFaults {
 			return fmt.Errorf("nemesis: %s for %v exceeds the limit of %d faults; use a longer every= or a shorter duration", p.word, duration, maxFaults)
 		}
 	}
@@ -85,8 +85,8 @@ func (s Schedule) planSlots(nodes []cluster.Node, roles *roleLayout, duration ti
 			return min(time.Duration(share/sum*float64(duration)), duration).Truncate(time.Microsecond)
 		}
 		faults[i].begin, faults[i].end = at(begin), at(begin+length)
-		if f := &faults[i]; f.length != 0 {
-			f.end = endAfter(f.begin, f.length, duration, rng)
+		if f := &faults[i]; f.Length != 0 {
+			f.end = endAfter(f.begin, f.Length, duration, rng)
 		}
 		begin += shares[i]
 	}

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
@@ -72,70 +72,42 @@ func (l *roleLayout) leads(g topology.Group) bool {
 	return !g.Dependency && len(g.Nodes) > 1 && !(l.leaderless && g.Serves)
 }
 
-// A selector has the parts of a word that limit a fault to some nodes or connections. Empty means not set.
-type selector struct {
-	role string // role=: of the victims
-	to   string // to=: the role or the nodes at the other end of the links
-	port string // port=
-}
-
-// cutSelector removes the selector from FAMILY[:SHAPE][:MODE][@PROCESS].
-func cutSelector(word string) (rest string, s selector, err error) {
-	head, process, hasProcess := strings.Cut(word, "@")
-	fields := map[string]*string{"role": &s.role, "to": &s.to, "port": &s.port}
-	var kept []string
-	for i, part := range strings.Split(head, ":") {
-		key, value, isPair := strings.Cut(part, "=")
-		switch field := fields[key]; {
-		case i == 0 || !isPair || field == nil:
-			kept = append(kept, part)
-		case *field != "":
-			return "", s, fmt.Errorf("%s= is given twice", key)
-		case value == "" || key == "role" && !isRole.MatchString(value):
-			return "", s, fmt.Errorf("%s= needs a name, such as db or peer", key)
-		default:
-			*field = value
-		}
-	}
-	if rest = strings.Join(kept, ":"); hasProcess {
-		rest += "@" + process
-	}
-	return rest, s, nil
-}
+// A selector has the parts of a word that limit a fault to some nodes or connections.
+type selector = faulttext.Selector
 
 // selectVictims applies a selector to a pick. A role or other end without a shape stands for one node.
 func (p *pick) selectVictims(s selector) error {
 	p.selector = s
-	if p.whole && s.role+s.to != "" {
+	if p.whole && s.Role+s.To != "" {
 		p.whole = false
 		p.take(func(shape Shape) bool { return shape.Name == "one" })
-		for i := 0; i < len(p.shapes) && s.role != ""; i++ {
-			p.shapes[i].Name = rolePrefix + s.role
+		for i := 0; i < len(p.shapes) && s.Role != ""; i++ {
+			p.shapes[i].Name = faulttext.OneOfRole(s.Role)
 		}
 	}
 	ofOthers := func(shape Shape) bool { return shape.members != nil || shape.writer || shape.atSite }
 	switch {
 	case len(p.shapes) == 0:
 		return fmt.Errorf("%s cannot hit one node of a role; name one of its variants: %s", p.family.Name, names(p.family))
-	case s.role != "" && (slices.ContainsFunc(p.shapes, ofOthers) || p.family.On == history.OnMembers || p.family.row().ChangesVersion):
+	case s.Role != "" && (slices.ContainsFunc(p.shapes, ofOthers) || p.family.On == history.OnMembers || p.family.row().ChangesVersion):
 		return errors.New("role= does not apply, because something else chooses the nodes")
-	case s.to+s.port == "":
+	case s.To+s.Port == "":
 	case p.family.On != history.OnLinks || p.clients:
 		return errors.New("to= and port= apply only to links between nodes")
-	case s.port != "" && p.holds:
+	case s.Port != "" && p.holds:
 		return errors.New("port= does not apply to faults of a single connection")
-	case s.to != "" && (strings.HasPrefix(p.word, roomsPrefix) || p.shapes[0].writer):
+	case s.To != "" && (p.parts.Rooms != "" || p.shapes[0].writer):
 		return errors.New("to= does not apply to rooms or to the writer")
 	}
 	return nil
 }
 
 // otherEnd returns those of the nodes that to= names, or nil if it names any other.
-func (s selector) otherEnd(nodes []cluster.Node, t topology.Topology) []cluster.Node {
-	if found := t.With(s.to, nodes); len(found) > 0 {
+func (i injection) otherEnd(nodes []cluster.Node, t topology.Topology) []cluster.Node {
+	if found := t.With(i.To, nodes); len(found) > 0 {
 		return found
 	}
-	if named := strings.Split(s.to, ","); len(without(named, nodes)) == 0 {
+	if named, _ := faulttext.ParseNodes(i.To); len(without(named, nodes)) == 0 {
 		return named
 	}
 	return nil

@@ -100,7 +100,7 @@ func (s Step) validate() error {
 		return fmt.Errorf("At (%v) and For (%v) must not be negative", s.At, s.For)
 	}
 	for _, p := range s.Fault.picks {
-		if p.length != 0 || p.every != 0 {
+		if p.Length != 0 || p.Every != 0 {
 			return errors.New("a step cannot use for= or every=; set At and For")
 		}
 		links, clocks := s.Effect.Condition != cluster.Condition{}, s.Effect.Clock != cluster.Clock{}

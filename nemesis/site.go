@@ -3,26 +3,15 @@ package nemesis
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
-
-var atSite = regexp.MustCompile(`(?s)^([^@]*)@(?:([^@:]*):)?((?:before|after):.*)$`)
-
-// newSiteMoment validates a site trigger.
-func newSiteMoment(node cluster.Node, text string) (history.Moment, error) {
-	if node != "" && !isNode.MatchString(node) {
-		return noMoment, fmt.Errorf("%q is not a node name; write a site trigger as @n1:before:FILE:LINE", node)
-	}
-	point, err := sites.ParsePoint(text)
-	return history.Moment{Node: node, Site: point.String()}, err
-}
 
 // These shapes affect only the operation at a site trigger's site.
 var (
@@ -32,12 +21,12 @@ var (
 
 // validateSite rejects a shape that its trigger cannot serve.
 func (i injection) validateSite(s Shape) error {
-	point, err := sites.ParsePoint(i.moment.Site)
+	point, err := faulttext.ParsePoint(i.moment.Site)
 	switch {
 	case !s.atSite:
 	case err != nil:
 		return fmt.Errorf("%s:%s needs a site trigger, as in %[1]s:%[2]s@before:wal.go:120", i.family.Name, s.Name)
-	case i.after != 0 || i.processes != "":
+	case i.After != 0 || i.processes != "":
 		return fmt.Errorf("%s:%s acts at its site, so it cannot be combined with after= or @PROCESS", i.family.Name, s.Name)
 	case s.Name == sites.FailedCall && point.After:
 		return errors.New("a call can be made to fail only before it is executed; use @before:")
@@ -90,7 +79,7 @@ func (w *watch) setBreakpoint(c cluster.Cluster, m history.Moment) error {
 	if !ok {
 		return sites.ErrUnsupported
 	}
-	point, _ := sites.ParsePoint(m.Site) // as newSiteMoment has tried
+	point, _ := faulttext.ParsePoint(m.Site) // as faulttext.SiteTrigger has tried
 	cancel, err := breaker.Break(sites.Breakpoint{Point: point, Node: m.Node, Reached: func(node cluster.Node, site sites.Site) sites.Outcome {
 		stopped := &stoppedProcess{site: site, released: make(chan struct{})}
 		where := fmt.Sprintf("just %s the %s at %s:%d", point.Side(), site.Kind, site.File, site.Line)

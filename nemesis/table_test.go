@@ -2,12 +2,12 @@ package nemesis
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 func TestEveryRowIsImplemented(t *testing.T) {
@@ -38,8 +38,8 @@ func TestHuntsListOnlyVariantsThatExist(t *testing.T) {
 	for _, row := range family.All {
 		for _, variants := range row.Hunts {
 			for _, variant := range variants {
-				parts := xslices.Filter([]string{row.Name, variant.Shape, variant.Mode}, func(part string) bool { return part != "" })
-				if _, err := Parse(strings.Join(parts, ":"), 0); err != nil || variant.Weight < 1 {
+				word := faulttext.Fault{Family: row.Name, Shape: variant.Shape, Mode: variant.Mode}
+				if _, err := Parse(word.String(), 0); err != nil || variant.Weight < 1 {
 					t.Errorf("%s has the variant %+v: %v", row.Name, variant, err)
 				}
 			}

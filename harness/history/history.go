@@ -56,6 +56,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // A Kind says what an operation does.
@@ -384,16 +385,10 @@ func (m Moment) String() string {
 	switch {
 	case m.Site != "" && m.Writer != "":
 		return m.Writer + " was " + m.Line
-	case m.Site != "" && m.Node != "":
-		return m.Node + ":" + m.Site
-	case m.Site != "":
-		return m.Site
 	case m.Writer != "":
 		return fmt.Sprintf("%s logged %q", m.Writer, m.Line)
-	case m.Node != "":
-		return fmt.Sprintf(`%s:log:"%s"`, m.Node, m.Pattern)
 	}
-	return fmt.Sprintf(`log:"%s"`, m.Pattern)
+	return faulttext.Trigger{Node: m.Node, Pattern: m.Pattern, Site: m.Site}.String()
 }
 
 // What a fault did is told in the words of package cluster.

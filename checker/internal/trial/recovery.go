@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
@@ -233,7 +234,7 @@ func unansweredSince(run *history.Run, since time.Duration) bool {
 }
 
 // faultless: the trial had no nemesis.
-func faultless(run *history.Run) bool { return run.Manifest.Nemesis == "none" }
+func faultless(run *history.Run) bool { return run.Manifest.Nemesis == faulttext.None }
 
 // lastUnserved returns the last wait of the given mode that was in vain.
 func lastUnserved(run *history.Run, mode string) (history.Event, bool) {

@@ -1,11 +1,11 @@
 package trial
 
 import (
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/requested"
 )
 
@@ -22,24 +22,20 @@ func requestedFamilies(m history.Manifest) map[string]requested.Family {
 	return byName
 }
 
-var (
-	// formerAll are the words that "all" stood for in the releases that recorded only the name of the nemesis.
-	formerAll = []string{"partition", "kill", "pause", "latency", "loss", "flaky", "slow", "clock", "powerloss", "slowdisk"}
-
-	quotedText  = regexp.MustCompile(`"[^"]*"`)
-	leadingName = regexp.MustCompile(`^[a-z][a-z0-9-]*`)
-)
+// formerAll are the words that "all" stood for in the releases that recorded only the name of the nemesis.
+var formerAll = []string{"partition", "kill", "pause", "latency", "loss", "flaky", "slow", "clock", "powerloss", "slowdisk"}
 
 // familiesInName is for the runs of those releases, and for a nemesis that is no schedule.
 func familiesInName(nemesis string) []requested.Family {
-	words := strings.Split(quotedText.ReplaceAllString(nemesis, ""), ",")
-	hasAll := !slices.ContainsFunc(formerAll, func(name string) bool { return !slices.Contains(words, name) })
+	words := faulttext.Skim(nemesis)
+	lacks := func(name string) bool { return !slices.Contains(words, faulttext.Mention{Name: name, Alone: true}) }
+	hasAll := !slices.ContainsFunc(formerAll, lacks)
 	var faults requested.Faults
 	for _, word := range words {
-		name := leadingName.FindString(strings.TrimSpace(word))
-		custom := !slices.ContainsFunc(history.Families, func(f history.Family) bool { return f.Name == name })
-		ofAll := hasAll && word == name && (custom || slices.Contains(formerAll, name))
-		faults.Words = append(faults.Words, requested.Word{Family: requested.Family{Name: name, Named: !ofAll, IfSupported: strings.Contains(word, ":if-supported")}})
+		mayBeInAll := family.Named(word.Name).Custom || slices.Contains(formerAll, word.Name)
+		ofAll := hasAll && word.Alone && mayBeInAll
+		asked := requested.Family{Name: word.Name, Named: !ofAll, IfSupported: word.IfSupported}
+		faults.Words = append(faults.Words, requested.Word{Family: asked})
 	}
 	return faults.Families()
 }

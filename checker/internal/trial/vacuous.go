@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
@@ -53,7 +54,7 @@ func NoFault(run *history.Run) string {
 	landed := slices.ContainsFunc(run.Events, func(e history.Event) bool {
 		return e.Type == history.Inject && felt(run, e) || e.Type == history.Stop // a violation came before any fault
 	})
-	if wanted != "" && wanted != "none" && !landed {
+	if wanted != "" && wanted != faulttext.None && !landed {
 		return fmt.Sprintf("No fault was injected, although the nemesis is %q. Check for skipped faults, or run longer.", wanted)
 	}
 	return ""

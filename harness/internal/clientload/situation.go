@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
@@ -116,7 +117,7 @@ func (s *Situation) describe() (phase history.Phase, faults string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, fault := range s.faults {
-		if strings.HasPrefix(fault.Shape, "role=") {
+		if faulttext.IsOneOfRole(fault.Shape) {
 			fault.Shape = ""
 		}
 		words := append([]string{" ", "⚡", fault.Family, fault.Shape, fault.Role}, fault.Nodes...)

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // lightRate is that of the runs that follow the similar ones, in operations per second.
@@ -19,7 +20,7 @@ const lightRate = 100
 
 // Control returns the settings of the control run for a failure with the given ones: a short, light load without faults.
 func Control(v settings.Values) settings.Values {
-	v.Nemesis, v.Interval, v.Waits = "none", 0, nil
+	v.Nemesis, v.Interval, v.Waits = faulttext.None, 0, nil
 	v.Concurrency, v.Operations, v.Timeout = 0, 0, 0
 	v.Rate, v.Duration = lightRate, time.Second
 	return v

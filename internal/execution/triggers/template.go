@@ -69,9 +69,3 @@ func separatorPattern(text string) string {
 	}
 	return ".*"
 }
-
-// quoteReplacer rewrites what would end a pattern in a nemesis expression.
-var quoteReplacer = strings.NewReplacer(`\\`, `\\`, `\"`, `\x22`, `"`, `\x22`, "\n", `\n`)
-
-// Suffix returns the text that makes a word of a nemesis expression wait for the pattern.
-func Suffix(pattern string) string { return `@log:"` + quoteReplacer.Replace(pattern) + `"` }

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -43,17 +44,11 @@ func TestTemplateOfAnyLine(t *testing.T) {
 		if matched, err := regexp.MatchString(template, line); !matched {
 			t.Fatalf("%q does not match: %v", template, err)
 		}
-		text := "kill:writer" + Suffix(template) + ",pause"
+		text := faulttext.OnLine(template).After("kill:writer") + ",pause"
 		if faults, err := nemesis.Parse(text, 0); err != nil || faults.Name() != text {
 			t.Fatalf("Parse(%q) = %v, %v", text, faults, err)
 		}
 	})
-}
-
-func TestSuffixQuotes(t *testing.T) {
-	if got, want := Suffix("a\"b\\\"c\\\\\"\n"), `@log:"a\x22b\x22c\\\x22\n"`; got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
 }
 
 func TestRead(t *testing.T) {

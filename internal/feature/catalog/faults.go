@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -35,10 +37,11 @@ func FaultsOf(custom ...nemesis.Family) (Faults, error) {
 	var faults Faults
 	for _, entry := range nemesis.List(custom...) {
 		word := Word{Name: entry.Word, Description: entry.Meaning}
-		isFamily := !strings.ContainsAny(word.Name, ":@")
+		head, hasParts := faulttext.Head(word.Name)
+		isFamily := !hasParts
 		last := len(faults.Families) - 1
 		// The list has each family followed by its variants, and then the general syntax.
-		if len(faults.Syntax) > 0 || !isFamily && !faults.Families[last].owns(word.Name) {
+		if len(faults.Syntax) > 0 || !isFamily && !faults.Families[last].owns(head) {
 			faults.Syntax = append(faults.Syntax, word)
 			continue
 		}
@@ -59,8 +62,9 @@ func FaultsOf(custom ...nemesis.Family) (Faults, error) {
 	return faults, nil
 }
 
-func (f Family) owns(word string) bool {
-	return strings.HasPrefix(word, f.Name+":") || f.Name == "partition" && strings.HasPrefix(word, "rooms:")
+// owns reports whether the words that begin with a name are the family's.
+func (f Family) owns(head string) bool {
+	return head == f.Name || head == faulttext.RoomsWord && family.Named(f.Name).Takes(family.Rooms)
 }
 
 // SupportRows returns the rows of a table of support by world: every family, and every

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/requested"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -20,13 +21,14 @@ import (
 const ClocksDir = "clocks"
 
 const (
-	// clockFault makes one node's clock jump by at least half a second.
-	clockFault = "clock:one:jump"
 	// clockHold is how long it stays wrong, at the default rate.
 	clockHold = 2 * time.Second
 	// clockSettle is the least settle timeout of a clock case that cannot change the verdict.
 	clockSettle = time.Second
 )
+
+// clockFault makes one node's clock jump by at least half a second.
+var clockFault = faulttext.Fault{Family: family.Clock.Name, Shape: "one", Mode: "jump"}
 
 // clockRequest reports whether a trial's comparison has a clock case, and whether the user has asked for clock faults.
 // The default faults get the case too, unless the user has set their duration.
@@ -49,7 +51,8 @@ func (p plan) clockTrial(t harness.Trial, m measurement, counts bool) spec.Trial
 	const leastOperations = 200
 	hold := max(clockHold, roundUp(time.Duration(leastOperations/cmp.Or(max(trial.Rate, 0), DefaultRate)*float64(time.Second))))
 	timing := cases.Timing{Hold: hold, Rest: step, Count: 1}
-	trial.Nemesis, trial.Interval, trial.Duration = clockFault+","+timing.String(), nemesis.DefaultInterval, hold
+	trial.Nemesis = faulttext.Join(clockFault.String(), faulttext.Cases(timing))
+	trial.Interval, trial.Duration = nemesis.DefaultInterval, hold
 	trial.Warmup, trial.Recovery = m.Run.Manifest.Quiet, cmp.Or(t.Recovery, shortWarmup)
 	if !counts && t.Timeouts.Settle == 0 && !m.Run.Manifest.Virtual {
 		trial.SettleTimeout = max(clockSettle, 2*m.recovery)

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/failover"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -57,7 +58,7 @@ func withCases(t harness.Trial, timing cases.Timing) (nemesis.Schedule, bool) {
 	if !ok || repeatsEarlierRun(t) {
 		return schedule, false
 	}
-	timed, _ := schedule.Reschedule(schedule.Name()+","+timing.String(), 0) // It fails if there are no faults, or cases already.
+	timed, _ := schedule.Reschedule(faulttext.Join(schedule.Name(), faulttext.Cases(timing)), 0) // It fails if there are no faults, or cases already.
 	schedule, ok = timed.(nemesis.Schedule)
 	return schedule, ok
 }

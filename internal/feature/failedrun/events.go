@@ -12,10 +12,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/cause"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // An event is something that the simulation has injected, and that a replay can leave out. One of the last five fields is set.
@@ -171,7 +171,7 @@ func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Eve
 	f := e.fault
 	described := cause.Event{Text: f.String(), Kind: identity.Of(f.Event), Node: cmp.Or(f.Nodes...), Time: f.Begin}
 	if f.Moment != nil && f.Moment.Writer != "" {
-		if point, err := sites.ParsePoint(f.Moment.Site); err == nil {
+		if point, err := faulttext.ParsePoint(f.Moment.Site); err == nil {
 			described.Node, described.Calls = f.Moment.Writer, []string{inspect.DescribeCall("?", path.Base(point.File), point.Line)}
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -42,18 +43,18 @@ func (s *search) checkLeaks(ctx context.Context, totals *tally, mustSurvive bool
 	var faults []string
 	add := func(row *family.Row, victims string) {
 		if r.Faults[row.Name] > 0 {
-			faults = append(faults, row.Name+victims)
+			faults = append(faults, faulttext.Fault{Family: row.Name, Shape: victims}.String())
 		}
 	}
 	add(family.Partition, "")
 	add(family.Pause, "")
-	add(family.Kill, ":n1")
+	add(family.Kill, "n1")
 	if len(faults) == 0 {
 		return nil
 	}
 	plan := inspect.Plan{Census: xslices.Map(censusSeconds, func(n time.Duration) time.Duration { return n * time.Second })}
 	run, release := s.runExtra(ctx, s.workers.Binary, spec.Trial{
-		Nemesis: strings.Join(faults, ","), Interval: time.Second, Rate: 10, Warmup: 2 * time.Second, Duration: time.Minute, Recovery: 320 * time.Second,
+		Nemesis: faulttext.Join(faults...), Interval: time.Second, Rate: 10, Warmup: 2 * time.Second, Duration: time.Minute, Recovery: 320 * time.Second,
 	}, &plan)
 	defer release() // It removes a temporary directory.
 	if mustSurvive && run.Result.AsClaimed == checker.NotAsClaimed {

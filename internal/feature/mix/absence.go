@@ -31,12 +31,11 @@ func (s *schedule) withAbsence(options []option[pattern]) []option[pattern] {
 // longAbsence keeps one node away for the whole phase, while the others delete what it has stored. A reset
 // discards what was sent to it, and lets it reconnect at once. In a partition, both sides delete.
 func (s *schedule) longAbsence() {
-	f := cmp.Or(s.oneOf("kill:one", "partition:one:reset", "partition:one:reset"), s.oneOf("powerloss:one", "pause:one"))
-	if f.family == "" {
+	f := cmp.Or(s.oneOf(kill("one"), partition("one").in("reset"), partition("one").in("reset")), s.oneOf(powerLoss("one"), pause("one")))
+	if f.isNone() {
 		return
 	}
-	f.always = true
-	s.words.add(f)
+	s.words.add(f.lasting())
 	s.prefer = preference{absence: true, fewestNodes: true, noAdditions: true}
 }
 
@@ -75,7 +74,7 @@ func (m *Mix) planAbsence(d *draw, p plan, fixed spec.Trial) plan {
 		return rounded(time.Duration(operations / p.Rate * float64(time.Second)))
 	}
 	p.Duration = cmp.Or(fixed.Duration, min(length, timeFor(mostOperations)))
-	restart := named("kill:all")
+	restart := kill("all")
 	if !usually(d.random) && m.faults.has(p.Nodes, func(known fault) bool { return known == restart }) {
 		p.faults.add(restart.timed(instant.high, rounded(p.Duration/2))) // which discards what the others have queued for the node
 	}
@@ -120,19 +119,24 @@ func (list faults) changed(change func(fault) fault) (changed faults) {
 
 // withoutJumps makes a clock of the default mix drift, because one that jumps ahead expires tombstones at once.
 func withoutJumps(f fault) fault {
-	if f.skewsClocks() && slices.ContainsFunc(wordsFor(family.WrongClock), func(w option[fault]) bool { return w.value.shape == f.shape }) {
-		f.mode = "drift"
+	if f.Shape == anyShape && f.written != "" { // The user has chosen its mode or its size.
+		return f
 	}
-	return f
+	isInMix := func(w option[fault]) bool { return w.value.Family == f.Family && w.value.Shape == f.Shape }
+	if !slices.ContainsFunc(wordsFor(family.WrongClock), isInMix) {
+		return f
+	}
+	f.written = ""
+	return f.in("drift")
 }
 
 // inTurn makes a fault take turns with the others, at the trial's interval.
 func inTurn(f fault) fault {
 	switch {
-	case f.family == "overlap":
+	case f == overlap:
 		return fault{}
-	case f.delay == 0:
-		f.length, f.every, f.always = 0, 0, false
+	case f.Delay == 0:
+		return f.timed(0, 0)
 	}
 	return f
 }

@@ -110,9 +110,9 @@ func (d *draw) drawAvoided() {
 
 // allows reports whether the seed may inject a fault.
 func (m *Mix) allows(d *draw, f fault) bool {
-	family := history.Event{Family: f.family}.Of()
+	family := history.Event{Family: f.Family}.Of()
 	for _, custom := range m.families {
-		if custom.Name == f.family {
+		if custom.Name == f.Family {
 			family = custom.Family
 		}
 	}
@@ -122,7 +122,7 @@ func (m *Mix) allows(d *draw, f fault) bool {
 // withoutAvoided removes the faults that the seed avoids, and the modifiers if nothing else is left.
 func (m *Mix) withoutAvoided(d *draw, all faults) faults {
 	kept := xslices.Filter(all, func(f fault) bool { return m.allows(d, f) })
-	if len(d.avoided) > 0 && !slices.ContainsFunc(kept, func(f fault) bool { return f.family != "overlap" && f.family != "liveness" }) {
+	if len(d.avoided) > 0 && !slices.ContainsFunc(kept, func(f fault) bool { return !f.isModifier() }) {
 		return nil
 	}
 	return kept

@@ -22,7 +22,7 @@ type failoverTrial struct {
 // leader serves.
 func (m *Mix) measureFailover(seed uint64) (f failoverTrial) {
 	f.Trial = m.fixed.Or(spec.Trial{Nodes: m.fewestNodes(), Rate: 40, Warmup: warmup, Recovery: m.recovery()})
-	candidates := xslices.Filter(xslices.Map([]string{"partition:leader", "pause:leader", "kill:leader", "powerloss:leader"}, named), func(wanted fault) bool {
+	candidates := xslices.Filter(faults{partition("leader"), pause("leader"), kill("leader"), powerLoss("leader")}, func(wanted fault) bool {
 		return m.faults.has(f.Nodes, func(known fault) bool { return known == wanted })
 	})
 	if m.run == nil || len(candidates) == 0 || f.Nodes == 1 || !m.knowsLeader() || m.target.NoFailover {

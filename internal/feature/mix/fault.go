@@ -1,48 +1,81 @@
 package mix
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/triggers"
 	"github.com/rashomon-io/rashomon/internal/record/family"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
-// A fault is one word of a nemesis expression. The zero value is no fault, and zero fields are not printed.
+// A fault is one word of a nemesis expression. One that has neither a family nor a text is none.
 type fault struct {
-	family, shape, mode                          string
-	delay, length, every, after, quiet, failover time.Duration
-	writes                                       int
-	always                                       bool // it lasts for the whole phase
-	ifSupported                                  bool
-	trigger                                      string      // the pattern of the log line that it waits for
-	point                                        sites.Point // or the site
+	faulttext.Fault
+	// written, if set, is printed in place of all parts but the trigger. It is a modifier, or a word as the user has
+	// spelled it.
+	written string
 }
 
-// named returns the fault FAMILY[:SHAPE[:MODE]].
-func named(name string) fault {
-	parts := append(strings.SplitN(name, ":", 3), "", "")
-	return fault{family: parts[0], shape: parts[1], mode: parts[2]}
+// These modifiers change how the other words are played.
+var (
+	overlap       = fault{written: faulttext.Overlap}
+	livenessCheck = fault{written: faulttext.Liveness}
+)
+
+// anyShape leaves the choice of the shape to the nemesis.
+const anyShape = ""
+
+// newFault returns a fault without timing, in any mode.
+func newFault(name, shape string) fault {
+	return fault{Fault: faulttext.Fault{Family: name, Shape: shape}}
+}
+
+// These return the faults that patterns ask for.
+func partition(shape string) fault  { return newFault(family.Partition.Name, shape) }
+func kill(shape string) fault       { return newFault(family.Kill.Name, shape) }
+func pause(shape string) fault      { return newFault(family.Pause.Name, shape) }
+func latency(shape string) fault    { return newFault(family.Latency.Name, shape) }
+func loss(shape string) fault       { return newFault(family.Loss.Name, shape) }
+func slow(shape string) fault       { return newFault(family.Slow.Name, shape) }
+func clock(shape string) fault      { return newFault(family.Clock.Name, shape) }
+func powerLoss(shape string) fault  { return newFault(family.PowerLoss.Name, shape) }
+func eio(shape string) fault        { return newFault(family.EIO.Name, shape) }
+func enospc(shape string) fault     { return newFault(family.ENOSPC.Name, shape) }
+func slowDisk(shape string) fault   { return newFault(family.SlowDisk.Name, shape) }
+func membership(shape string) fault { return newFault(family.Members.Name, shape) }
+func lostReply(shape string) fault  { return newFault(family.LostReply.Name, shape) }
+
+// in returns the fault in a mode.
+func (f fault) in(mode string) fault {
+	f.Mode = mode
+	return f
 }
 
 // timed returns the fault with a mean length and a mean gap.
 func (f fault) timed(length, every time.Duration) fault {
-	f.length, f.every = length, every
+	f.Length, f.Every = length, every
 	return f
 }
 
-// waiting returns the fault, injected at most the given time after a log line.
-func (f fault) waiting(after time.Duration, trigger string) fault {
-	f.after, f.trigger = after, trigger
+// lasting returns the fault, injected once for the whole phase.
+func (f fault) lasting() fault {
+	f.Length = faulttext.Always
 	return f
 }
+
+// waiting returns the fault, injected at most the given time after a log line that matches the pattern.
+func (f fault) waiting(after time.Duration, pattern string) fault {
+	f.After = after
+	f.Trigger = faulttext.OnLine(pattern)
+	return f
+}
+
+func (f fault) isNone() bool     { return f.Family == "" && f.written == "" }
+func (f fault) isModifier() bool { return f.Family == "" && f.written != "" }
 
 // row returns what is known about the fault's family.
-func (f fault) row() *family.Row { return family.Named(f.family) }
+func (f fault) row() *family.Row { return family.Named(f.Family) }
 
 // restarts reports whether the victims lose their memory.
 func (f fault) restarts() bool { return f.row().Crashes() }
@@ -55,37 +88,15 @@ func (f fault) changesMembers() bool    { return f.row().On == family.OnMembers 
 
 // hitsQuorum reports whether no quorum is left to serve during the fault.
 func (f fault) hitsQuorum() bool {
-	return slices.Contains([]string{"all", "majority", "isolated"}, f.shape)
-}
-
-// durations returns the fault's options that are durations.
-func (f *fault) durations() []*time.Duration {
-	return []*time.Duration{&f.delay, &f.length, &f.every, &f.after, &f.quiet, &f.failover}
+	return slices.Contains([]string{"all", "majority", "isolated"}, f.Shape)
 }
 
 // String returns the fault in the syntax of nemesis.Parse.
 func (f fault) String() string {
-	text := strings.Join(xslices.Filter([]string{f.family, f.shape, f.mode}, func(part string) bool { return part != "" }), ":")
-	for i, d := range f.durations() {
-		if *d != 0 {
-			text += fmt.Sprintf(":%s=%v", []string{"delay", "for", "every", "after", "quiet", "failover"}[i], *d)
-		}
+	if f.written != "" {
+		return f.Trigger.After(f.written)
 	}
-	if f.ifSupported {
-		text += ":if-supported"
-	}
-	if f.writes > 0 {
-		text += fmt.Sprint(":writes=", f.writes)
-	}
-	if f.always {
-		text += ":for=always"
-	}
-	if f.trigger != "" {
-		return text + triggers.Suffix(f.trigger)
-	} else if f.point != (sites.Point{}) {
-		return text + "@" + f.point.String()
-	}
-	return text
+	return f.Fault.String()
 }
 
 // faults are the words of a nemesis expression.
@@ -93,7 +104,7 @@ type faults []fault
 
 // add adds a fault, unless it is none, has been added or is not allowed. It does not modify copies of the list.
 func (list *faults) add(f fault) {
-	if f.family != "" && !slices.Contains(*list, f) && list.allow(f) {
+	if !f.isNone() && !slices.Contains(*list, f) && list.allow(f) {
 		*list = append(slices.Clip(*list), f)
 	}
 }
@@ -114,12 +125,7 @@ func (list faults) allow(f fault) bool {
 func (list faults) has(property func(fault) bool) bool { return slices.ContainsFunc(list, property) }
 
 func (list faults) siteTriggers() int {
-	return xslices.Count(list, func(f fault) bool { return f.point != sites.Point{} })
+	return xslices.Count(list, func(f fault) bool { return f.Trigger.Site != "" })
 }
 
-func (list faults) String() string {
-	if len(list) == 0 {
-		return "none"
-	}
-	return strings.Join(xslices.Map(list, fault.String), ",")
-}
+func (list faults) String() string { return faulttext.Join(xslices.Map(list, fault.String)...) }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // A load is the length of the faults phase, the request rate and, unless it is 0, the number of clients at each node.
@@ -85,8 +86,11 @@ func (p *plan) stretch(tempo float64, fixed spec.Trial) {
 		return
 	}
 	for i := range p.faults {
-		for _, d := range p.faults[i].durations() {
-			*d = stretched(*d, tempo)
+		f := &p.faults[i]
+		for _, d := range []*time.Duration{&f.Delay, &f.Length, &f.Every, &f.After, &f.Quiet, &f.Failover} {
+			if *d != faulttext.Always {
+				*d = stretched(*d, tempo)
+			}
 		}
 	}
 	p.Interval = stretched(p.Interval, tempo)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 func TestNumberOfClientsVaries(t *testing.T) {
@@ -35,12 +36,16 @@ func TestPlainLoadComesEarly(t *testing.T) {
 }
 
 func TestStretch(t *testing.T) {
+	with := func(f fault, options faulttext.Options) fault {
+		f.Options = options
+		return f
+	}
 	for want, f := range map[string]fault{
-		"kill:n2":                               named("kill:n2"),
-		"partition:link:reset:for=8ms:every=6s": named("partition:link:reset").timed(2*ms, 1500*ms),
-		"latency:all:delay=20ms:for=always":     {family: "latency", shape: "all", delay: 5 * ms, always: true},
-		"loss:all:cut:quiet=400ms:writes=3":     {family: "loss", shape: "all", mode: "cut", quiet: 100 * ms, writes: 3},
-		`kill:after=1.2s@log:"a:for=1s"`:        named("kill").waiting(300*ms, "a:for=1s"),
+		"kill:n2":                               kill("n2"),
+		"partition:link:reset:for=8ms:every=6s": partition("link").in("reset").timed(2*ms, 1500*ms),
+		"latency:all:delay=20ms:for=always":     with(latency("all"), faulttext.Options{Delay: 5 * ms}).lasting(),
+		"loss:all:cut:quiet=400ms:writes=3":     with(loss("all").in("cut"), faulttext.Options{Quiet: 100 * ms, Writes: 3}),
+		`kill:after=1.2s@log:"a:for=1s"`:        kill(anyShape).waiting(300*ms, "a:for=1s"),
 	} {
 		p := plan{faults: faults{f}}
 		p.stretch(4, spec.Trial{})

@@ -41,13 +41,13 @@ func (m *Mix) boundedWorkloads() []string {
 // claim has no bound, or if the user's timing leaves no room.
 func (m *Mix) lossBoundFaults() (words faults, opening time.Duration) {
 	if m.faults == nil {
-		words = xslices.Map(m.request.words, named)
+		words = slices.Clone(m.request.words)
 	}
-	atLeader := []string{"partition:leader", "kill:leader", "powerloss:leader"}
+	atLeader := faults{partition("leader"), kill("leader"), powerLoss("leader")}
 	if m.needs(guarantee.Leaders) {
-		atLeader = slices.Insert(atLeader, 1, "pause:leader")
+		atLeader = slices.Insert(atLeader, 1, pause("leader"))
 	}
-	for _, wanted := range xslices.Map(atLeader, named) {
+	for _, wanted := range atLeader {
 		if !slices.ContainsFunc(words, fault.restarts) && m.faults.has(m.fixed.Nodes, func(known fault) bool { return known == wanted }) {
 			words.add(wanted)
 		}
@@ -55,7 +55,7 @@ func (m *Mix) lossBoundFaults() (words faults, opening time.Duration) {
 	if len(words) == 0 || m.fixed.Interval != 0 || len(m.fixed.Waits) > 0 {
 		return nil, 0
 	}
-	words = append(words, xslices.Map(m.request.modifiers, named)...)
+	words = append(words, m.request.modifiers...)
 	parsed, err := nemesis.Parse(words.String(), 0, m.families...)
 	schedule, ok := parsed.(nemesis.Schedule)
 	if err != nil || !ok {

@@ -220,7 +220,7 @@ func (m *Mix) finish(d *draw, p plan) spec.Trial {
 	}
 	m.learner.expect(d.index, p)
 	p.faults = xslices.Map(p.faults, func(f fault) fault {
-		f.ifSupported = slices.Contains(m.request.optional, f.family)
+		f.IfSupported = slices.Contains(m.request.optional, f.Family)
 		return f
 	})
 	if p.faults.has(fault.skewsClocks) {
@@ -231,7 +231,7 @@ func (m *Mix) finish(d *draw, p plan) spec.Trial {
 		onExt4 := p.Nemesis
 		p.Nemesis = faults(xslices.Map(p.faults, func(f fault) fault {
 			if f.losesUnsyncedData() {
-				f.mode = string(cluster.POSIX)
+				f.Mode = string(cluster.POSIX)
 			}
 			return f
 		})).String()

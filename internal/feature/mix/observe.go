@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/execution/triggers"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
@@ -84,7 +85,7 @@ func observe(runDir string) (seen observation) {
 		for _, node := range e.Nodes {
 			if e.Type == history.Inject {
 				note(e.Family, triggers.Before(lines[node], began.Add(e.Time-e.Took)))
-			} else if e.Type == history.Heal && named(e.Family).restarts() {
+			} else if e.Type == history.Heal && family.Named(e.Family).Crashes() {
 				seen.starts++
 			}
 		}

@@ -2,9 +2,9 @@ package mix
 
 import (
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -97,7 +97,7 @@ func (s *schedule) plainLoad() {
 
 // onlyRestarts has no other faults, because those may repair what a node has stored before it reads that again.
 func (s *schedule) onlyRestarts() {
-	s.repeat(s.oneOf("powerloss:all", "powerloss:all", "powerloss:all", "kill:all"), instant, span{1000 * ms, 2000 * ms})
+	s.repeat(s.oneOf(powerLoss("all"), powerLoss("all"), powerLoss("all"), kill("all")), instant, span{1000 * ms, 2000 * ms})
 	s.prefer.noAdditions = len(s.words) > 0
 }
 
@@ -106,9 +106,9 @@ func (s *schedule) onlyRestarts() {
 // may see what is not durable.
 func (s *schedule) unsyncedWrites() {
 	s.prefer = preference{workload: choose(s.random, []option[string]{{"set", 2}, {"register", 1}}), leastRate: 150, syncTime: span{5 * ms, 40 * ms}.choose(s.random)}
-	s.repeat(s.oneOf("powerloss:all", "powerloss:all", "powerloss:all", "powerloss:majority", "powerloss:one"), span{ms, 200 * ms}, span{400 * ms, 1000 * ms})
+	s.repeat(s.oneOf(powerLoss("all"), powerLoss("all"), powerLoss("all"), powerLoss("majority"), powerLoss("one")), span{ms, 200 * ms}, span{400 * ms, 1000 * ms})
 	if either(s.random) {
-		s.repeat(s.oneOf("slowdisk", "partition:follower", "powerloss:one"), outage, span{500 * ms, 1500 * ms})
+		s.repeat(s.oneOf(slowDisk(anyShape), partition("follower"), powerLoss("one")), outage, span{500 * ms, 1500 * ms})
 	}
 }
 
@@ -116,33 +116,33 @@ func (s *schedule) unsyncedWrites() {
 // caused, so other patterns have none.
 func (s *schedule) failingDisks() {
 	s.prefer = preference{workload: "set", leastRate: 150}
-	s.repeat(s.onAllDisks(s.oneOf("eio:one:sync-errors", "eio:one:sync-errors", "eio:one")), span{100 * ms, 450 * ms}, span{900 * ms, 1600 * ms})
+	s.repeat(s.onAllDisks(s.oneOf(eio("one").in("sync-errors"), eio("one").in("sync-errors"), eio("one"))), span{100 * ms, 450 * ms}, span{900 * ms, 1600 * ms})
 }
 
 // fullDisks needs many writes, because nothing fails before a file has filled its last block.
 func (s *schedule) fullDisks() {
 	s.prefer = preference{workload: "set", leastRate: 400}
-	s.repeat(s.onAllDisks(s.oneOf("enospc:one")), span{1000 * ms, 2000 * ms}, span{2000 * ms, 2500 * ms})
+	s.repeat(s.onAllDisks(s.oneOf(enospc("one"))), span{1000 * ms, 2000 * ms}, span{2000 * ms, 2500 * ms})
 }
 
 // onAllDisks usually extends a disk error to all nodes, because replication hides what one has lost. It loses nothing
 // that was synced, so a correct system survives that.
 func (s *schedule) onAllDisks(f fault) fault {
 	if s.nodes > 0 && usually(s.random) {
-		f.shape = strings.Join(s.tested, ",")
+		f.Shape = faulttext.Nodes(s.tested...)
 	}
 	return f
 }
 
 // contestedElections makes several nodes campaign at once while one voter restarts again and again.
 func (s *schedule) contestedElections() {
-	s.repeat(s.oneOf("partition:isolated", "partition:isolated", "pause:all", "partition:leader", "partition:link"), span{400 * ms, 900 * ms}, span{700 * ms, 1400 * ms})
-	if f := s.oneOf("kill", "kill", "powerloss"); s.nodes > 0 {
-		f.shape = s.tested[s.random.IntN(len(s.tested))]
+	s.repeat(s.oneOf(partition("isolated"), partition("isolated"), pause("all"), partition("leader"), partition("link")), span{400 * ms, 900 * ms}, span{700 * ms, 1400 * ms})
+	if f := s.oneOf(kill(anyShape), kill(anyShape), powerLoss(anyShape)); s.nodes > 0 {
+		f.Shape = s.tested[s.random.IntN(len(s.tested))]
 		s.repeat(f, span{ms, 3 * ms}, span{50 * ms, 300 * ms})
 	}
 	if either(s.random) {
-		s.repeat(s.oneOf("partition:link", "partition:link-one-way", "latency:one"), outage, span{400 * ms, 1000 * ms})
+		s.repeat(s.oneOf(partition("link"), partition("link-one-way"), latency("one")), outage, span{400 * ms, 1000 * ms})
 	}
 	s.addLatency(span{8 * ms, 70 * ms})
 }
@@ -151,9 +151,9 @@ func (s *schedule) contestedElections() {
 // only what it has stored.
 func (s *schedule) electionsAfterRestarts() {
 	s.prefer = preference{fewestNodes: true}
-	s.repeat(s.oneOf("kill:one", "kill:leader", "kill:majority", "powerloss:one", "powerloss:majority"), instant, span{400 * ms, 1200 * ms})
+	s.repeat(s.oneOf(kill("one"), kill("leader"), kill("majority"), powerLoss("one"), powerLoss("majority")), instant, span{400 * ms, 1200 * ms})
 	for _, wait := range []span{{ms, 100 * ms}, {300 * ms, 900 * ms}} {
-		f := s.oneOf("partition:leader", "partition:leader", "pause:leader", "partition:leader-mute", "partition:link")
+		f := s.oneOf(partition("leader"), partition("leader"), pause("leader"), partition("leader-mute"), partition("link"))
 		if s.triggers.started != "" {
 			f = f.waiting(wait.choose(s.random), s.triggers.started)
 		}
@@ -168,20 +168,20 @@ func (s *schedule) electionsAfterRestarts() {
 func (s *schedule) leaderChurn() {
 	s.prefer = preference{leastRate: choose(s.random, []option[float64]{{150, 2}, {0, 1}}), fewestNodes: true, timeout: usualTimeout, leastDuration: manyElections}
 	delay, length := s.addLatency(choose(s.random, []option[span]{{span{15 * ms, 45 * ms}, 2}, {span{2 * ms, 15 * ms}, 1}})), span{500 * ms, 1100 * ms}.choose(s.random)
-	s.words.add(s.oneOf("partition:leader:reset").timed(length, 3*time.Second))
+	s.words.add(s.oneOf(partition("leader").in("reset")).timed(length, 3*time.Second))
 	if line := s.triggers.election(s.random); line != "" {
-		s.words.add(s.oneOf("partition:writer:reset").timed(length, s.limited(0)).waiting(delay*time.Duration(8+s.random.IntN(10)), line))
+		s.words.add(s.oneOf(partition("writer").in("reset")).timed(length, s.limited(0)).waiting(delay*time.Duration(8+s.random.IntN(10)), line))
 	} else { // the fault waits until the target names a leader
-		s.words.add(s.oneOf("partition:leader:reset").timed(length, length/2))
+		s.words.add(s.oneOf(partition("leader").in("reset")).timed(length, length/2))
 	}
 }
 
 // staleLeaders replaces the leader under many reads, which reach both the old and the new one.
 func (s *schedule) staleLeaders() {
 	s.prefer = preference{workload: "register", leastRate: 150, clientsPerNode: 12}
-	s.alternate(span{600 * ms, 1100 * ms}, s.oneOf("partition:leader", "partition:leader", "partition:leader-minority"), s.oneOf("partition:leader", "partition:leader-deaf", "pause:leader", "pause:leader"))
+	s.alternate(span{600 * ms, 1100 * ms}, s.oneOf(partition("leader"), partition("leader"), partition("leader-minority")), s.oneOf(partition("leader"), partition("leader-deaf"), pause("leader"), pause("leader")))
 	if !usually(s.random) { // a new leader commits late if its quorum has a lagging follower
-		s.repeat(s.oneOf("pause:leader", "partition:follower", "kill:follower", "kill:leader", "partition:link", "latency:one"), span{200 * ms, 800 * ms}, span{500 * ms, 1200 * ms})
+		s.repeat(s.oneOf(pause("leader"), partition("follower"), kill("follower"), kill("leader"), partition("link"), latency("one")), span{200 * ms, 800 * ms}, span{500 * ms, 1200 * ms})
 	}
 	if either(s.random) {
 		s.addLatency(span{3 * ms, 40 * ms})
@@ -191,10 +191,10 @@ func (s *schedule) staleLeaders() {
 // laggingFollowers lets a node fall behind, and then disturbs the transfer that brings it up to date.
 func (s *schedule) laggingFollowers() {
 	s.prefer = preference{leastRate: 150}
-	s.repeat(s.oneOf("partition:follower", "kill:follower", "partition:one", "pause:one"), span{400 * ms, 1500 * ms}, span{700 * ms, 1500 * ms})
-	s.repeat(s.oneOf("partition:link:reset", "partition:one:reset", "kill:follower", "kill:one", "powerloss:one"), instant, span{60 * ms, 400 * ms})
+	s.repeat(s.oneOf(partition("follower"), kill("follower"), partition("one"), pause("one")), span{400 * ms, 1500 * ms}, span{700 * ms, 1500 * ms})
+	s.repeat(s.oneOf(partition("link").in("reset"), partition("one").in("reset"), kill("follower"), kill("one"), powerLoss("one")), instant, span{60 * ms, 400 * ms})
 	if either(s.random) {
-		s.repeat(s.oneOf("slow", "loss", "partition:leader"), outage, span{800 * ms, 2000 * ms})
+		s.repeat(s.oneOf(slow(anyShape), loss(anyShape), partition("leader")), outage, span{800 * ms, 2000 * ms})
 	}
 	s.addLatency(linkDelay)
 }
@@ -203,19 +203,19 @@ func (s *schedule) laggingFollowers() {
 // network which consensus protocols assume: a message may arrive after any that was sent on another link.
 func (s *schedule) asynchronousLinks() {
 	s.prefer = preference{fewestNodes: true, leastRate: 50, leastDuration: manyElections}
-	s.repeat(s.oneOf("partition:link-one-way:silent"), span{350 * ms, 700 * ms}, span{140 * ms, 280 * ms})
+	s.repeat(s.oneOf(partition("link-one-way").in("silent")), span{350 * ms, 700 * ms}, span{140 * ms, 280 * ms})
 }
 
 // heldMessages causes elections, and lets single messages of one arrive during a later one. A cut link keeps a node
 // that acts on such a message from being corrected at once.
 func (s *schedule) heldMessages() {
 	s.prefer = preference{fewestNodes: usually(s.random)}
-	s.repeat(s.oneOf("partition:leader", "partition:isolated", "pause:leader", "kill:leader", "kill:one"), span{50 * ms, 700 * ms}, span{500 * ms, 1200 * ms})
+	s.repeat(s.oneOf(partition("leader"), partition("isolated"), pause("leader"), kill("leader"), kill("one")), span{50 * ms, 700 * ms}, span{500 * ms, 1200 * ms})
 	for range 3 {
 		s.holdMessage()
 	}
 	if usually(s.random) {
-		s.repeat(s.oneOf("partition:link", "partition:link", "partition:link-one-way"), span{700 * ms, 2500 * ms}, span{1000 * ms, 2500 * ms})
+		s.repeat(s.oneOf(partition("link"), partition("link"), partition("link-one-way")), span{700 * ms, 2500 * ms}, span{1000 * ms, 2500 * ms})
 	}
 }
 
@@ -223,16 +223,16 @@ func (s *schedule) heldMessages() {
 // repeat what has arrived and transfers end halfway. Clients wait for the outcome of those retries.
 func (s *schedule) brokenConnections() {
 	s.prefer = preference{leastRate: 150, clientsPerNode: 12, timeout: patientTimeout}
-	s.repeat(s.oneOf("partition:link:reset", "partition:link:reset", "partition:one:reset"), span{ms, 5 * ms}, span{20 * ms, 150 * ms})
-	s.repeat(s.oneOf("partition:leader-deaf", "partition:leader-deaf", "kill:leader", "kill:follower", "kill:one"), span{300 * ms, 900 * ms}, span{700 * ms, 1500 * ms})
+	s.repeat(s.oneOf(partition("link").in("reset"), partition("link").in("reset"), partition("one").in("reset")), span{ms, 5 * ms}, span{20 * ms, 150 * ms})
+	s.repeat(s.oneOf(partition("leader-deaf"), partition("leader-deaf"), kill("leader"), kill("follower"), kill("one")), span{300 * ms, 900 * ms}, span{700 * ms, 1500 * ms})
 	s.addLatency(span{5 * ms, 50 * ms})
 }
 
 // interruptedSteps repeats one fault after one log line, on links so slow that the fault can end
 // before the protocol's next message arrives.
 func (s *schedule) interruptedSteps() {
-	f := s.oneOf("partition", "pause:writer", "kill:all", "powerloss:writer", "powerloss:all")
-	if f.family == "" || !s.triggers.available() {
+	f := s.oneOf(partition(anyShape), pause("writer"), kill("all"), powerLoss("writer"), powerLoss("all"))
+	if f.isNone() || !s.triggers.available() {
 		return
 	}
 	s.prefer.interval, s.usesInterval = span{150 * ms, 300 * ms}.choose(s.random), true
@@ -241,10 +241,10 @@ func (s *schedule) interruptedSteps() {
 	}
 	s.words.add(f.waiting(0, s.triggers.choose(s.random, 30)))
 	if len(s.triggers.moments) == 0 { // a healthy system may log nothing
-		s.repeat(s.oneOf("kill:leader", "partition:leader", "kill:one"), outage, span{1000 * ms, 2000 * ms})
+		s.repeat(s.oneOf(kill("leader"), partition("leader"), kill("one")), outage, span{1000 * ms, 2000 * ms})
 	}
-	s.words.add(s.oneOf("latency:all"))
-	s.words.add(named("overlap"))
+	s.words.add(s.oneOf(latency("all")))
+	s.words.add(overlap)
 }
 
 // interruptedChanges changes the members while leaders come and go.
@@ -256,9 +256,9 @@ func (s *schedule) interruptedChanges() {
 	for range 1 + s.random.IntN(2) {
 		s.repeat(s.choose(members), span{}, span{150 * ms, 800 * ms})
 	}
-	s.repeat(s.oneOf("partition", "partition", "partition:leader", "partition:leader-minority"), span{200 * ms, 1200 * ms}, span{300 * ms, 1200 * ms})
+	s.repeat(s.oneOf(partition(anyShape), partition(anyShape), partition("leader"), partition("leader-minority")), span{200 * ms, 1200 * ms}, span{300 * ms, 1200 * ms})
 	if either(s.random) {
-		s.repeat(s.oneOf("kill:one", "partition:follower", "partition:link"), outage, span{600 * ms, 1500 * ms})
+		s.repeat(s.oneOf(kill("one"), partition("follower"), partition("link")), outage, span{600 * ms, 1500 * ms})
 	}
 	s.addLatency(linkDelay)
 }
@@ -266,15 +266,14 @@ func (s *schedule) interruptedChanges() {
 // changeDuringOutage requests one change, which no later one can repair, at the moment when the
 // leader loses its quorum or a follower begins to fall behind. Faults that last the whole phase begin together.
 func (s *schedule) changeDuringOutage() {
-	outage := s.oneOf("partition:leader", "partition:leader-minority")
-	change := s.oneOf("members:grow-two", "members:grow-two", "members:shrink-two", "members:try-grow", "members:try-shrink", "members")
+	outage := s.oneOf(partition("leader"), partition("leader-minority"))
+	change := s.oneOf(membership("grow-two"), membership("grow-two"), membership("shrink-two"), membership("try-grow"), membership("try-shrink"), membership(anyShape))
 	if !usually(s.random) {
 		s.prefer.leastRate = 150
-		outage, change = s.oneOf("partition:follower", "kill:follower"), s.oneOf("members:grow", "members:swap", "members")
+		outage, change = s.oneOf(partition("follower"), kill("follower")), s.oneOf(membership("grow"), membership("swap"), membership(anyShape))
 	}
-	outage.always, change.always = true, true
-	s.words.add(outage)
-	s.words.add(change)
+	s.words.add(outage.lasting())
+	s.words.add(change.lasting())
 	if either(s.random) {
 		s.addLatency(linkDelay)
 	}
@@ -285,13 +284,13 @@ func (s *schedule) takeTurns() {
 	for range choose(s.random, faultCounts) {
 		f := s.choose(outages)
 		if f.restarts() && !usually(s.random) {
-			f.length = instant.choose(s.random)
+			f.Length = instant.choose(s.random)
 		}
 		s.words.add(f)
 	}
 	s.usesInterval = len(s.words) > 0
 	if s.usesInterval && usually(s.random) {
-		s.words.add(named("overlap"))
+		s.words.add(overlap)
 	}
 	if !s.untimed && usually(s.random) {
 		s.addLatency(linkDelay)
@@ -333,14 +332,14 @@ func (s *schedule) skewClocks() {
 // holdMessage stalls or cuts single connections. Messages of elections are rare, so it usually passes over busy ones.
 func (s *schedule) holdMessage() {
 	f, length := s.choose(holds), span{200 * ms, 1200 * ms}
-	f.writes = 1 + s.random.IntN(6)
+	f.Writes = 1 + s.random.IntN(6)
 	if usually(s.random) {
-		f.quiet = span{60 * ms, 250 * ms}.choose(s.random)
+		f.Quiet = span{60 * ms, 250 * ms}.choose(s.random)
 	}
-	if f.mode == sites.Cut {
+	if f.Mode == sites.Cut {
 		length = span{}
 	} else if s.knowsLeader && !usually(s.random) {
-		length, f.failover = span{1000 * ms, 3000 * ms}, span{10 * ms, 300 * ms}.choose(s.random)
+		length, f.Failover = span{1000 * ms, 3000 * ms}, span{10 * ms, 300 * ms}.choose(s.random)
 	}
 	s.repeat(f, length, span{100 * ms, 600 * ms})
 }
@@ -351,7 +350,7 @@ func (s *schedule) degrade() {
 
 // restart makes nodes recover from whatever the other faults have left on their disks.
 func (s *schedule) restart() {
-	s.repeat(s.oneOf("kill:one", "kill:all", "powerloss:one", "powerloss:all", "powerloss:all"), instant, span{1000 * ms, 2500 * ms})
+	s.repeat(s.oneOf(kill("one"), kill("all"), powerLoss("one"), powerLoss("all"), powerLoss("all")), instant, span{1000 * ms, 2500 * ms})
 }
 
 // maintain adds one or two kinds of maintenance.

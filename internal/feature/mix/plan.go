@@ -48,8 +48,8 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 		p.Workload, d.choices["workload"] = s.prefer.workload, s.prefer.workload
 	}
 	m.drawDeletes(d, &p)
-	if m.policy(p.Workload).Available() == "" && !slices.Contains(m.request.modifiers, "liveness") {
-		p.faults = xslices.Filter(p.faults, func(f fault) bool { return f.family != "liveness" })
+	if m.policy(p.Workload).Available() == "" && !slices.Contains(m.request.modifiers, livenessCheck) {
+		p.faults = xslices.Filter(p.faults, func(f fault) bool { return f != livenessCheck })
 	}
 	p.Timeout = cmp.Or(fixed.Timeout, s.prefer.timeout, p.Timeout)
 	chosen = chosen.prefer(s.prefer, m.virtual)
@@ -63,7 +63,7 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 		p.stretch(tempo, fixed)
 	}
 	for _, f := range p.faults { // A request that is forwarded and replicated crosses several links, and tests little if it times out.
-		if least := 10 * f.delay; least > cmp.Or(p.Timeout, usualTimeout) {
+		if least := 10 * f.Delay; least > cmp.Or(p.Timeout, usualTimeout) {
 			p.Timeout = cmp.Or(fixed.Timeout, least)
 		}
 	}
@@ -111,7 +111,7 @@ func (m *Mix) drawFaults(d *draw, t spec.Trial) *schedule {
 		s.usesInterval = true
 	}
 	for _, modifier := range m.request.modifiers {
-		s.words.add(named(modifier))
+		s.words.add(modifier)
 	}
 	return s
 }

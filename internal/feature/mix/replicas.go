@@ -40,7 +40,7 @@ func withOwnMerge(workload option[string]) option[string] {
 // conflicts has nodes update the same keys in quick succession before they hear from each other.
 func (s *schedule) conflicts() {
 	s.prefer = preference{leastRate: 400, fewestNodes: true}
-	s.repeat(s.oneOf("partition:one", "partition:one:reset", "partition:isolated"), span{500 * ms, 1500 * ms}, span{1000 * ms, 2000 * ms})
+	s.repeat(s.oneOf(partition("one"), partition("one").in("reset"), partition("isolated")), span{500 * ms, 1500 * ms}, span{1000 * ms, 2000 * ms})
 	s.addLatency(linkDelay)
 }
 
@@ -48,17 +48,16 @@ func (s *schedule) conflicts() {
 // replicas can then repair it.
 func (s *schedule) interruptedRepairs() {
 	s.prefer = preference{leastRate: 50}
-	away := s.oneOf("kill:one", "partition:one:reset")
+	away := s.oneOf(kill("one"), partition("one").in("reset"))
 	if either(s.random) {
-		away.always = true
-		s.words.add(away)
+		s.words.add(away.lasting())
 	} else {
 		s.repeat(away, span{1000 * ms, 3000 * ms}, span{2000 * ms, 4000 * ms})
 	}
-	s.repeat(s.oneOf("kill:one", "kill:all", "powerloss:one", "powerloss:all"), instant, span{800 * ms, 2000 * ms})
+	s.repeat(s.oneOf(kill("one"), kill("all"), powerLoss("one"), powerLoss("all")), instant, span{800 * ms, 2000 * ms})
 }
 
 // driftClocks causes a few errors of some tens of milliseconds.
 func (s *schedule) driftClocks() {
-	s.repeat(s.oneOf("clock:all:drift"), span{200 * ms, 600 * ms}, span{2000 * ms, 4000 * ms})
+	s.repeat(s.oneOf(clock("all").in("drift")), span{200 * ms, 600 * ms}, span{2000 * ms, 4000 * ms})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/requested"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -19,9 +20,10 @@ import (
 // and vary only when they are injected.
 type request struct {
 	asked     requested.Faults
-	words     []string // faults; empty if there is no request
-	modifiers []string // overlap and liveness
+	words     faults   // empty if there is no request
+	modifiers faults   // overlap and liveness
 	mixed     bool     // seeds draw from the restricted mix
+	families  []string // of the restricted mix
 	skipped   []string // families that are left out because the world or the target lacks them
 	optional  []string // families with if-supported, which a node may still refuse
 	required  []string // families without which the hunt cannot pass
@@ -38,14 +40,23 @@ func requestedFaults(c Config, fixed spec.Trial) (r request) {
 		return r
 	}
 	r.asked = schedule.Requested()
-	r.words = xslices.Map(r.asked.Words, func(word requested.Word) string { return word.Text })
+	r.words = xslices.Map(r.asked.Words, asWritten)
 	if schedule.Overlap && len(r.words) > 0 {
-		r.modifiers = append(r.modifiers, "overlap")
+		r.modifiers = append(r.modifiers, overlap)
 	}
 	if schedule.Liveness && len(r.words) > 0 {
-		r.modifiers = append(r.modifiers, "liveness")
+		r.modifiers = append(r.modifiers, livenessCheck)
 	}
 	return r
+}
+
+// asWritten returns the fault of a word that the user has written.
+func asWritten(word requested.Word) fault {
+	f := newFault(word.Name, word.Parts.Shape).in(word.Parts.Mode)
+	if word.Text != word.Name {
+		f.written = word.Text
+	}
+	return f
 }
 
 // restrict returns the part of the default mix that the request allows. It returns nothing, and
@@ -57,7 +68,7 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 	if r.asked.All {
 		optional = allFamilies()
 	}
-	var families, skipped, required []string
+	var families, skipped, required, refusable []string
 	for _, asked := range r.asked.Words {
 		if !asked.Whole {
 			return nil
@@ -65,9 +76,9 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 		family, ifSupported := asked.Name, asked.IfSupported
 		families = append(families, family)
 		if ifSupported {
-			r.optional = append(r.optional, family)
+			refusable = append(refusable, family)
 		}
-		supported := slices.ContainsFunc(known, func(w option[word]) bool { return w.value.family == family })
+		supported := slices.ContainsFunc(known, func(w option[word]) bool { return w.value.Family == family })
 		switch {
 		case !supported && !slices.Contains(optional, family) && (!ifSupported || !slices.Contains(allFamilies(), family)):
 			return nil // if it cannot be injected, each trial says why
@@ -80,10 +91,11 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 	if len(skipped) == len(r.words) {
 		return nil
 	}
-	r.mixed, r.words, r.skipped, r.required = true, families, skipped, required
+	r.mixed = true
+	r.families, r.skipped, r.required, r.optional = families, skipped, required, refusable
 	for g, words := range all {
 		if g != liveness {
-			all[g] = xslices.Filter(words, func(w option[word]) bool { return slices.Contains(r.words, w.value.family) })
+			all[g] = xslices.Filter(words, func(w option[word]) bool { return slices.Contains(r.families, w.value.Family) })
 		}
 	}
 	return all
@@ -99,16 +111,18 @@ func allFamilies() []string {
 func (s *schedule) drawRequested(d *draw, r request) {
 	s.usesInterval = true
 	if s.triggers.available() && deal(d, "log line", []option[bool]{{false, 2}, {true, 1}}) {
-		s.words.add(named(r.words[s.random.IntN(len(r.words))]).waiting(0, s.triggers.choose(s.random, 5)))
+		s.words.add(r.words[s.random.IntN(len(r.words))].waiting(0, s.triggers.choose(s.random, 5)))
 		return
 	}
-	s.words = xslices.Map(r.words, named)
+	s.words = slices.Clone(r.words)
 }
 
 // drawMixed chooses the faults of a seed that draws from the restricted mix.
 func (s *schedule) drawMixed(d *draw, r request) {
 	if len(s.vocabulary[outages]) == 0 {
-		s.words, s.usesInterval = xslices.FilterMap(r.words, func(family string) (fault, bool) { return named(family), !slices.Contains(r.skipped, family) }), true
+		s.words, s.usesInterval = xslices.FilterMap(r.families, func(family string) (fault, bool) {
+			return newFault(family, anyShape), !slices.Contains(r.skipped, family)
+		}), true
 		return
 	}
 	// A wrong clock matters together with other faults and takes no time from them, so every seed has one.
@@ -122,13 +136,13 @@ func (s *schedule) drawMixed(d *draw, r request) {
 	}
 	// In real time, the default mix rarely changes members because that is slow. This user asked for it.
 	if s.untimed && r.requires(fault.changesMembers) && !s.words.has(fault.changesMembers) {
-		s.words.add(named("members"))
+		s.words.add(membership(anyShape))
 	}
 }
 
 // requires reports whether a required family has a property.
 func (r request) requires(property func(fault) bool) bool {
-	return slices.ContainsFunc(r.required, func(name string) bool { return property(fault{family: name}) })
+	return slices.ContainsFunc(r.required, func(name string) bool { return property(newFault(name, anyShape)) })
 }
 
 // ChoosesVictims reports whether seeds may inject any variant of the families that they use.
@@ -141,8 +155,13 @@ func (m *Mix) Requested() (all, skipped, required []string) {
 	if !m.request.mixed {
 		return nil, nil, nil
 	}
-	return m.request.words, m.request.skipped, m.request.required
+	return m.request.families, m.request.skipped, m.request.required
 }
 
 // skewLimit returns the word that limits clock errors, if there is one. The other limits have shaped the vocabulary.
-func (r request) skewLimit() faults { return xslices.Map(r.asked.Limits[len(r.asked.Without):], named) }
+func (r request) skewLimit() faults {
+	if r.asked.MaxSkew == 0 {
+		return nil
+	}
+	return faults{{written: faulttext.MaxSkew(r.asked.MaxSkew)}}
+}

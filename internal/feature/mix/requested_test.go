@@ -85,6 +85,14 @@ func TestEverySeedHasTheRequestedClockFaults(t *testing.T) {
 	}
 }
 
+func TestSeedsKeepTheWordsOfVariantsAsTheyAre(t *testing.T) {
+	c := raftConfig()
+	c.Fixed.Nemesis = "kill:if-supported,pause:one"
+	trials := drawAll(t, c, 12, 1, nil)
+	wantPossible(t, c, trials)
+	wantDrawn(t, trials, []string{"--nemesis kill:if-supported,pause:one "}, nil)
+}
+
 // A node can refuse a fault that its world supports, as an emulated image does a wrong clock.
 func TestSeedsKeepIfSupported(t *testing.T) {
 	c := raftConfig()

@@ -26,7 +26,7 @@ var rolePatterns = []option[pattern]{
 const veryPatient = 4 * patientTimeout
 
 // stalledCalls holds up single requests between two of their calls, while the others go on.
-var stalledCalls = attack{"stalled calls", []option[sites.Kind]{{sites.Network, 1}}, []option[string]{{"pause:goroutine", 1}}, 3, false}
+var stalledCalls = attack{"stalled calls", []option[sites.Kind]{{sites.Network, 1}}, []option[fault]{{pause(sites.StalledGoroutine), 1}}, 3, false}
 
 // attacks returns the target's attacks. Servers over a store do nearly all their work in calls.
 func (m *Mix) attacks() []option[attack] {
@@ -39,8 +39,8 @@ func (m *Mix) attacks() []option[attack] {
 // outlastingLeases gives a stall the length of a short lease. Stalls of single requests may overlap.
 func outlastingLeases(random *rand.Rand, stall fault) fault {
 	const concurrent = 6
-	stall.length = span{600 * ms, 4000 * ms}.choose(random)
-	stall.every = rounded(stall.length / concurrent)
+	stall.Length = span{600 * ms, 4000 * ms}.choose(random)
+	stall.Every = rounded(stall.Length / concurrent)
 	return stall
 }
 
@@ -51,14 +51,6 @@ func repeatableUpdates() []option[string] {
 	})
 	slices.SortStableFunc(options, func(a, b option[string]) int { return cmp.Compare(b.weight, a.weight) })
 	return options
-}
-
-// roleWords returns the words that rolePatterns need. The nemesis gives each role its turn.
-func roleWords(target harness.Target) []option[string] {
-	if programs.Groups(target) == 1 {
-		return nil
-	}
-	return []option[string]{{"lostreply", 1}, {"partition:one", 1}, {"kill:one", 1}, {"pause:one", 1}, {"latency:one", 1}}
 }
 
 // withRoles adds rolePatterns to the options. Unless a role may elect a leader, those lose the patterns about elections.
@@ -75,14 +67,14 @@ func (s *schedule) withRoles(options []option[pattern]) []option[pattern] {
 // lostReplies has no other faults, and patient clients. An operation whose outcome is unknown could explain an update
 // that was applied twice.
 func (s *schedule) lostReplies() {
-	f := s.oneOf("lostreply::reset", "lostreply::reset", "lostreply::hang")
-	if f.family == "" {
+	f := s.oneOf(lostReply(anyShape).in("reset"), lostReply(anyShape).in("reset"), lostReply(anyShape).in("hang"))
+	if f.isNone() {
 		return
 	}
 	workloads := xslices.Filter(repeatableUpdates(), func(w option[string]) bool { return s.serves(w.value) })
 	s.prefer = preference{workload: choose(s.random, workloads), leastRate: 50, noAdditions: true, timeout: veryPatient}
 	length, gap := span{100 * ms, 3000 * ms}, span{300 * ms, 1500 * ms}
-	if f.mode == "reset" {
+	if f.Mode == "reset" {
 		length, gap = span{}, span{30 * ms, 500 * ms}
 	}
 	s.repeatAtOwnRate(f, length, gap)
@@ -91,7 +83,7 @@ func (s *schedule) lostReplies() {
 // restartedRoles makes callers connect again, and lose what they or their stores kept in memory.
 func (s *schedule) restartedRoles() {
 	s.prefer = preference{leastRate: 50, timeout: choose(s.random, clientTimeouts)}
-	s.repeat(s.oneOf("kill:one"), choose(s.random, []option[span]{{instant, 1}, {outage, 1}}), span{700 * ms, 2500 * ms})
+	s.repeat(s.oneOf(kill("one")), choose(s.random, []option[span]{{instant, 1}, {outage, 1}}), span{700 * ms, 2500 * ms})
 	if either(s.random) {
 		s.addCallLatency()
 	}
@@ -100,8 +92,8 @@ func (s *schedule) restartedRoles() {
 // cutsBetweenRoles keeps one caller from hearing what the others do, briefly or for longer than its timeouts.
 func (s *schedule) cutsBetweenRoles() {
 	s.prefer = preference{leastRate: 50, timeout: choose(s.random, clientTimeouts)}
-	f := s.oneOf("partition:one:reset", "partition:one:silent", "partition")
-	if f.mode == "reset" && either(s.random) {
+	f := s.oneOf(partition("one").in("reset"), partition("one").in("silent"), partition(anyShape))
+	if f.Mode == "reset" && either(s.random) {
 		s.repeat(f, instant, span{100 * ms, 600 * ms})
 	} else {
 		s.alternate(span{600 * ms, 4000 * ms}, f)
@@ -115,7 +107,7 @@ func (s *schedule) cutsBetweenRoles() {
 // so calls are many and slow.
 func (s *schedule) lateCalls() {
 	s.prefer = preference{leastRate: 150, leastDuration: manyElections, timeout: veryPatient}
-	s.alternate(span{600 * ms, 5000 * ms}, s.oneOf("pause:one"), s.oneOf("pause:one", "partition:one:silent", "latency:one"))
+	s.alternate(span{600 * ms, 5000 * ms}, s.oneOf(pause("one")), s.oneOf(pause("one"), partition("one").in("silent"), latency("one")))
 	s.addCallLatency()
 }
 

@@ -63,7 +63,7 @@ func (s *schedule) draw(d *draw) {
 	if s.prefer.noAdditions {
 		return
 	}
-	if !slices.ContainsFunc(s.words, func(f fault) bool { return f.delay == 0 }) { // the vocabulary lacks its outages
+	if !slices.ContainsFunc(s.words, func(f fault) bool { return f.Delay == 0 }) { // the vocabulary lacks its outages
 		s.words, s.prefer = nil, preference{}
 		fallback()
 	}
@@ -77,7 +77,7 @@ func (s *schedule) draw(d *draw) {
 		s.restart()
 	}
 	s.repeat(s.choose(upgrades), span{}, span{600 * ms, 1500 * ms})
-	if check := s.choose(liveness); check.family != "" && len(s.words) > 0 && deal(d, "liveness", []option[bool]{{false, 3}, {true, 1}}) {
+	if check := s.choose(liveness); !check.isNone() && len(s.words) > 0 && deal(d, "liveness", []option[bool]{{false, 3}, {true, 1}}) {
 		s.words.add(check)
 	}
 }
@@ -85,7 +85,7 @@ func (s *schedule) draw(d *draw) {
 // apply applies one of the patterns that the vocabulary can serve. Those whose faults have never reached the system,
 // such as clock faults if no node reads its clock, get the least share. Another workload may yet change that.
 func (s *schedule) apply(d *draw, dimension string, options []option[pattern]) {
-	reaches := func(w option[word]) bool { return !d.learned.unreachable[w.value.family] }
+	reaches := func(w option[word]) bool { return !d.learned.unreachable[w.value.Family] }
 	options = xslices.FilterMap(options, func(p option[pattern]) (option[pattern], bool) {
 		words := s.vocabulary[p.value.needs]
 		if !slices.ContainsFunc(words, reaches) {
@@ -102,11 +102,11 @@ func (s *schedule) apply(d *draw, dimension string, options []option[pattern]) {
 // lengths leaves that to the nemesis.
 func (s *schedule) repeat(f fault, length, gap span) {
 	switch {
-	case f.family == "":
+	case f.isNone():
 	case s.untimed:
 		s.words.add(f)
 		if len(s.words) > 1 {
-			s.words.add(named("overlap"))
+			s.words.add(overlap)
 		}
 		s.usesInterval = true
 	case length == span{}:
@@ -128,13 +128,13 @@ func (s *schedule) alternate(interval span, each ...fault) {
 // addLatency delays all links for the whole phase, if it can, and returns the delay or 1 ms. Without latency,
 // a protocol step is over before a fault can interrupt it.
 func (s *schedule) addLatency(delays span) time.Duration {
-	f := s.oneOf("latency:all")
-	if f.family == "" {
+	f := s.oneOf(latency("all"))
+	if f.isNone() {
 		return ms
 	}
-	f.delay, f.always = delays.choose(s.random), true
-	s.words.add(f)
-	return f.delay
+	f.Delay = delays.choose(s.random)
+	s.words.add(f.lasting())
+	return f.Delay
 }
 
 // length returns the mean length of a word's faults.
@@ -153,7 +153,7 @@ func (s *schedule) gap(f fault, length time.Duration, words int) time.Duration {
 	switch {
 	case f.hitsQuorum():
 		rest = span{500 * ms, 1500 * ms}
-	case strings.HasPrefix(f.shape, "link"): // several cuts at once make arbitrary topologies
+	case strings.HasPrefix(f.Shape, "link"): // several cuts at once make arbitrary topologies
 		return s.limited(span{length / 3, length}.choose(s.random))
 	}
 	return s.limited(rounded((length + rest.choose(s.random)) * time.Duration(3+words) / 4))
@@ -174,8 +174,8 @@ func (s *schedule) choose(g group) fault {
 }
 
 // oneOf returns one of the faults that can be injected, if there is one.
-func (s *schedule) oneOf(names ...string) fault {
-	return choose(s.random, xslices.FilterMap(xslices.Map(names, named), func(f fault) (option[fault], bool) {
-		return option[fault]{f, 1}, s.vocabulary.has(s.nodes, func(known fault) bool { return known.family == f.family && known.shape == f.shape })
+func (s *schedule) oneOf(wanted ...fault) fault {
+	return choose(s.random, xslices.FilterMap(wanted, func(f fault) (option[fault], bool) {
+		return option[fault]{f, 1}, s.vocabulary.has(s.nodes, func(known fault) bool { return known.Family == f.Family && known.Shape == f.Shape })
 	}))
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -42,7 +43,7 @@ func (k knownSite) oddity() int {
 func (table siteTable) add(trial plan, visits []sites.Visits, cost float64, failed bool) {
 	random := newRandom(^trial.Seed)
 	for _, v := range visits {
-		if _, err := sites.ParsePoint(pointAt(v.Site).String()); err != nil {
+		if _, err := faulttext.ParsePoint(pointAt(v.Site).String()); err != nil {
 			continue
 		}
 		k, known := table[v.Site]
@@ -56,8 +57,8 @@ func (table siteTable) add(trial plan, visits []sites.Visits, cost float64, fail
 }
 
 // pointAt returns the first visit of a site. The file's directory is nearly always enough to identify it.
-func pointAt(site sites.Site) sites.Point {
-	return sites.Point{File: path.Join(path.Base(path.Dir(site.File)), path.Base(site.File)), Line: site.Line}
+func pointAt(site sites.Site) faulttext.Point {
+	return faulttext.Point{File: path.Join(path.Base(path.Dir(site.File)), path.Base(site.File)), Line: site.Line}
 }
 
 // weighted weights the sites. Timed faults already interrupt the frequent ones, so those with few visits get more.
@@ -85,7 +86,7 @@ func (table siteTable) weighted(trials []yield) []option[knownSite] {
 type attack struct {
 	name   string
 	kinds  []option[sites.Kind] // chosen first, because there are far more locks and channels than calls on files
-	faults []option[string]
+	faults []option[fault]
 	count  int
 	rare   bool // it aims only at rare sites, and restarts nodes later, when the effects of that code have spread
 }
@@ -96,13 +97,13 @@ var (
 	stallKinds = []option[sites.Kind]{{sites.Sync, 10}, {sites.Write, 7}, {sites.Read, 1}, {sites.Network, 2}, {sites.Lock, 50}, {sites.Channel, 30}}
 	crashKinds = []option[sites.Kind]{{sites.Sync, 32}, {sites.Write, 32}, {sites.Read, 6}, {sites.Network, 2}, {sites.Lock, 18}, {sites.Channel, 10}}
 
-	stall   = attack{"stall", stallKinds, []option[string]{{"pause:goroutine", 1}}, 10, false}
-	crash   = attack{"crash", crashKinds, []option[string]{{"powerloss:writer", 5}, {"powerloss:all", 3}, {"kill:writer", 4}}, 4, false}
-	follow  = attack{"follow", crashKinds, []option[string]{{"pause:goroutine", 6}, {"powerloss:all", 4}, {"kill:all", 1}, {"kill:writer", 1}}, 3, true}
+	stall   = attack{"stall", stallKinds, []option[fault]{{pause(sites.StalledGoroutine), 1}}, 10, false}
+	crash   = attack{"crash", crashKinds, []option[fault]{{powerLoss("writer"), 5}, {powerLoss("all"), 3}, {kill("writer"), 4}}, 4, false}
+	follow  = attack{"follow", crashKinds, []option[fault]{{pause(sites.StalledGoroutine), 6}, {powerLoss("all"), 4}, {kill("all"), 1}, {kill("writer"), 1}}, 3, true}
 	attacks = []option[attack]{
 		{attack{name: "none"}, 28}, {stall, 7}, {crash, 7}, {follow, 3},
-		{attack{"failed call", []option[sites.Kind]{{sites.Sync, 1}, {sites.Write, 1}}, []option[string]{{"eio:call", 1}}, 3, false}, 1},
-		{attack{"cut off", stallKinds, []option[string]{{"partition:writer", 2}, {"latency:writer-out:stall", 1}, {"loss:writer-out:cut", 1}}, 2, false}, 2},
+		{attack{"failed call", []option[sites.Kind]{{sites.Sync, 1}, {sites.Write, 1}}, []option[fault]{{eio(sites.FailedCall), 1}}, 3, false}, 1},
+		{attack{"cut off", stallKinds, []option[fault]{{partition("writer"), 2}, {latency("writer-out").in("stall"), 1}, {loss("writer-out").in("cut"), 1}}, 2, false}, 2},
 	}
 )
 
@@ -138,9 +139,9 @@ func (m *Mix) drawWithSites(d *draw) plan {
 		maps.Insert(d.choices, maps.All(p.choices))
 		d.choices["sites"] = a.name
 	}
-	allowed := xslices.Filter(a.faults, func(name option[string]) bool {
-		f := named(name.value)
-		return p.faults.allow(f) && m.allows(d, f) && m.faults.has(p.Nodes, func(w fault) bool { return w.family == f.family && w.mode == f.mode && w.shape != "clients" })
+	allowed := xslices.Filter(a.faults, func(o option[fault]) bool {
+		f := o.value
+		return p.faults.allow(f) && m.allows(d, f) && m.faults.has(p.Nodes, func(w fault) bool { return w.Family == f.Family && w.Mode == f.Mode && w.Shape != "clients" })
 	})
 	if !found || len(allowed) == 0 || p.absence {
 		return p
@@ -148,12 +149,12 @@ func (m *Mix) drawWithSites(d *draw) plan {
 	if a.name == stalledCalls.name {
 		p.Timeout, p.Duration = cmp.Or(fixed.Timeout, veryPatient), cmp.Or(fixed.Duration, max(p.Duration, manyElections))
 	}
-	count, taken := min(1+d.random.IntN(2*a.count-1), sites.MaxBreakpoints-p.faults.siteTriggers()), map[sites.Point]bool{}
+	count, taken := min(1+d.random.IntN(2*a.count-1), sites.MaxBreakpoints-p.faults.siteTriggers()), map[faulttext.Point]bool{}
 	for site := first; found && len(taken) < count; {
 		taken[pointAt(site.Site)] = true
-		f := site.aim(d.random, named(choose(d.random, allowed)), p.Duration, count)
+		f := site.aim(d.random, choose(d.random, allowed), p.Duration, count)
 		if a.rare && f.restarts() {
-			f.after = span{5 * ms, max(p.Duration/8, 5*ms)}.choose(d.random)
+			f.After = span{5 * ms, max(p.Duration/8, 5*ms)}.choose(d.random)
 		}
 		if a.name == stalledCalls.name {
 			f = outlastingLeases(d.random, f)
@@ -169,20 +170,22 @@ func (m *Mix) drawWithSites(d *draw) plan {
 // aim gives a fault its timing and its point at the site. Together, count such faults leave the system time to serve.
 func (k knownSite) aim(random *rand.Rand, f fault, duration time.Duration, count int) fault {
 	const mostVisits = 100
-	f.length, f.every = span{ms, 100 * ms}.choose(random), span{duration / 16, duration / 4}.choose(random)*time.Duration(count)
+	f.Length, f.Every = span{ms, 100 * ms}.choose(random), span{duration / 16, duration / 4}.choose(random)*time.Duration(count)
 	if !f.restarts() { // from the length of a sync to that of an election
-		f.length = span{2 * ms, max(duration/4, 10*ms)}.choose(random)
-		f.every = max(span{duration / 40, duration / 4}.choose(random), f.length*time.Duration(2+count/2))
+		f.Length = span{2 * ms, max(duration/4, 10*ms)}.choose(random)
+		f.Every = max(span{duration / 40, duration / 4}.choose(random), f.Length*time.Duration(2+count/2))
 	}
-	if f.mode == sites.Cut { // a cut is over at once
-		f.length = 0
+	if f.Mode == sites.Cut { // a cut is over at once
+		f.Length = 0
 	}
-	f.every, f.point = rounded(f.every), pointAt(k.Site)
+	f.Every = rounded(f.Every)
+	point := pointAt(k.Site)
 	// The first visit is usually as good as any, because the wait begins at a random time. A later one reaches into a
 	// loop, such as one that replays a log.
-	f.point.After = f.shape != sites.FailedCall && either(random)
+	point.After = f.Shape != sites.FailedCall && either(random)
 	if !usually(random) {
-		f.point.Visit = int(math.Pow(min(max(k.total()/max(duration.Seconds(), 1)/2, 3), mostVisits), random.Float64()) + 0.5)
+		point.Visit = int(math.Pow(min(max(k.total()/max(duration.Seconds(), 1)/2, 3), mostVisits), random.Float64()) + 0.5)
 	}
+	f.Trigger.Site = point.String()
 	return f
 }

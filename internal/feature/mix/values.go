@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 const mostValueBytes = 16 << 20 // in the values of all operations of a seed
@@ -68,7 +69,7 @@ func (m *Mix) stores(workload string, size int) bool {
 func (m *Mix) tryValues(workload string, size int) error {
 	t := m.fixed
 	t.Workload, t.ValueSize, t.Nodes, t.Seed = workload, size, cmp.Or(t.Nodes, m.fewestNodes()), 1
-	t.Nemesis, t.Interval, t.Waits, t.Operations = "none", 0, nil, 0
+	t.Nemesis, t.Interval, t.Waits, t.Operations = faulttext.None, 0, nil, 0
 	t.Rate, t.Warmup, t.Duration, t.Recovery = 30, warmup, time.Second, m.recovery()
 	result, err := m.run(t)
 	switch {

@@ -7,9 +7,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/triggers"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -48,7 +48,7 @@ func wordsFor(purposes ...family.Purpose) (words []option[fault]) {
 	for _, purpose := range purposes {
 		for _, row := range family.All {
 			for _, variant := range row.Hunts[purpose] {
-				words = append(words, option[fault]{fault{family: row.Name, shape: variant.Shape, mode: variant.Mode}, variant.Weight})
+				words = append(words, option[fault]{newFault(row.Name, variant.Shape).in(variant.Mode), variant.Weight})
 			}
 		}
 	}
@@ -73,9 +73,9 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	if size == 0 {
 		sizes = []int{1, 3, 4, 5}
 	}
-	supported := func(texts []option[fault], suffix string) (words []option[word]) {
+	supported := func(texts []option[fault], line string) (words []option[word]) {
 		for _, text := range texts {
-			faults, err := nemesis.Parse(text.value.String()+suffix, 0, c.Families...)
+			faults, err := nemesis.Parse(faulttext.OnLine(line).After(text.value.String()), 0, c.Families...)
 			if err != nil {
 				continue // a custom family need not have the writer variant
 			}
@@ -88,15 +88,15 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	}
 	down, afterLine, routine := wordsFor(family.Outage), triggeredWords(), wordsFor(family.Routine)
 	for _, custom := range c.Families {
-		routine = slices.DeleteFunc(routine, func(w option[fault]) bool { return w.value.family == custom.Name })
+		routine = slices.DeleteFunc(routine, func(w option[fault]) bool { return w.value.Family == custom.Name })
 		if !custom.ByName {
-			down = append(down, option[fault]{fault{family: custom.Name}, customFamilyWeight})
-			afterLine = append(afterLine, option[fault]{fault{family: custom.Name, shape: "writer"}, customFamilyWeight / 2})
+			down = append(down, option[fault]{newFault(custom.Name, anyShape), customFamilyWeight})
+			afterLine = append(afterLine, option[fault]{newFault(custom.Name, faulttext.Writer), customFamilyWeight / 2})
 		}
 	}
 	v := vocabulary{
 		outages: supported(down, ""), degraders: supported(wordsFor(family.Degradation, family.ClientDegradation), ""), clocks: supported(wordsFor(family.WrongClock), ""), members: supported(wordsFor(family.MemberChange), ""),
-		triggered: supported(afterLine, triggers.Suffix(".")), maintenance: supported(routine, ""), upgrades: supported(wordsFor(family.VersionChange), ""),
+		triggered: supported(afterLine, "."), maintenance: supported(routine, ""), upgrades: supported(wordsFor(family.VersionChange), ""),
 		holds: supported(wordsFor(family.Hold), ""), noFaults: {{}},
 	}
 	v[operations] = xslices.Filter(v[maintenance], func(w option[word]) bool { return !w.value.row().Graceful })
@@ -114,7 +114,7 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 		v[betweenRoles] = supported(wordsFor(family.BetweenRoles), "")
 	}
 	if promisesService(c.Trial.Target.Claim) {
-		v[liveness] = []option[word]{{word{named("liveness"), 2}, 1}}
+		v[liveness] = []option[word]{{word{livenessCheck, 2}, 1}}
 	}
 	return v
 }
@@ -122,7 +122,7 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 // without removes the words of some families.
 func (v vocabulary) without(families []string) vocabulary {
 	for g, words := range v {
-		v[g] = xslices.Filter(words, func(w option[word]) bool { return !slices.Contains(families, w.value.family) })
+		v[g] = xslices.Filter(words, func(w option[word]) bool { return !slices.Contains(families, w.value.Family) })
 	}
 	return v
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
@@ -154,7 +155,7 @@ func (r *Run) HitNodes(method, family string, names []string) {
 	if len(names) == 0 {
 		s.refuse(errors.New("it needs at least one node"))
 	}
-	s.inject(family + ":" + strings.Join(s.nodes(names...), ","))
+	s.inject(faulttext.Fault{Family: family, Shape: faulttext.Nodes(s.nodes(names...)...)}.String())
 }
 
 // HitLinks injects a fault of the links between the named nodes and the others, or between them and the clients if those are
@@ -163,16 +164,18 @@ func (r *Run) HitLinks(call, family, suffix string, names []string) {
 	s := r.begin("%s%s)", call, strings.Join(names, ", "))
 	defer s.end()
 	nodes := s.nodes(xslices.Filter(names, func(name string) bool { return name != cluster.Clients })...)
-	victims := strings.Join(nodes, ",")
+	victims := faulttext.Nodes(nodes...)
 	switch all := r.Nodes(); {
 	case len(names) == 0:
 		s.refuse(errors.New("it needs at least one node"))
+	case slices.Contains(names, cluster.Clients) && victims == "":
+		victims = faulttext.ClientsOf(all...)
 	case slices.Contains(names, cluster.Clients):
-		victims = cluster.Clients + "-" + cmp.Or(victims, strings.Join(all, ","))
+		victims = faulttext.ClientsOf(nodes...)
 	case len(nodes) == len(all):
 		s.refuse(errors.New("there are no other nodes; for the links to the clients, add rashomontest.Clients"))
 	}
-	s.inject(family + ":" + victims + ":" + suffix)
+	s.inject(faulttext.Fault{Family: family, Shape: victims}.String() + ":" + suffix)
 }
 
 // Heal ends all faults.

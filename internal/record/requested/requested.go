@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // Default are the faults of a trial that names none.
@@ -17,9 +18,9 @@ type Faults struct {
 	Words []Word
 	// All means that the words include those that "all" stands for.
 	All bool
-	// Limits are the words that rule something out, and Without the families among that. OnlyLimits means that no fault was named.
-	Limits, Without []string
-	OnlyLimits      bool
+	faulttext.Limits
+	// OnlyLimits means that no fault was named.
+	OnlyLimits bool
 	// Timed means that some faults have a timing or a trigger of their own.
 	Timed bool
 	// Cases is the timing of a comparison's faults. Its Hold is zero in other schedules.
@@ -29,6 +30,8 @@ type Faults struct {
 // A Word selects faults of one family.
 type Word struct {
 	Text string
+	// Parts are those of the text.
+	Parts faulttext.Fault
 	Family
 	// Whole means that it has no shape, mode, option or trigger.
 	Whole bool

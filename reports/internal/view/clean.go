@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // A Cleaned is an Entry that has come in: every text in it is clean. Its operations and
@@ -48,7 +49,7 @@ func Enter(e Entry) Cleaned {
 }
 
 // isFaultless reports whether there were to be no faults.
-func isFaultless(m history.Manifest) bool { return m.Nemesis == "none" }
+func isFaultless(m history.Manifest) bool { return m.Nemesis == faulttext.None }
 
 // Violations returns the foremost ones, at most limit, and how many there are.
 func (e Cleaned) Violations(limit int) (foremost []Explained, all int) {
