@@ -1,13 +1,21 @@
 package rashomontest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
+	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
+	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
+	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 )
 
 // This file translates a System into a description.
@@ -39,6 +47,57 @@ func explainProblem(p *description.Problem) error {
 	return fmt.Errorf("invalid %s of the role %s: %w", p.Setting, p.Role, err)
 }
 
+// describe returns the description, or the first mistake in the system. The model may be nil.
+func (s System) describe(model *typedmodel.Workload, hasSteps bool) (description.System, error) {
+	d := s.describeRoles()
+	d.Target = s.settingsOfTarget()
+	d.Readiness = s.describeReadiness(model)
+	d.Load = s.load(hasSteps)
+	d.Worlds = description.Worlds{Named: s.World, Defaults: []cluster.World{sim.World(), process.World(), systemtest.Containers()}}
+	err := cmp.Or(s.validateRoles(d), s.useChecks(&d.Target), s.validate(hasSteps), s.useDrivers(&d.Target, hasSteps))
+	if err == nil && s.Compose != nil {
+		err = s.useCompose(&d.Target)
+	}
+	if s.Setup != nil {
+		s.useSetup(&d.Target)
+	}
+	return d, err
+}
+
+// settingsOfTarget translates the fields that need no check and no rule of the description.
+func (s System) settingsOfTarget() harness.Target {
+	return harness.Target{
+		Name: s.name(), Ports: s.Ports, Services: cluster.Services{HostNames: s.HostNames},
+		Program: s.program, Open: s.open, StartRestarts: s.StartRestarts,
+		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover,
+		NoCASOfMissingKeys: s.NoCASOfMissingKeys, TombstoneLifetime: s.TombstoneLifetime,
+		Defaults: harness.Defaults{
+			Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts,
+		},
+	}
+}
+
+// useSetup makes Setup the target's Bootstrap.
+func (s System) useSetup(target *harness.Target) {
+	var started atomic.Pointer[Node] // all nodes have the same Ports for their peers
+	program := target.Program
+	target.Program = func(place cluster.Place) cluster.Program {
+		started.Store(new(nodeAt(place)))
+		return program(place)
+	}
+	target.Bootstrap = func(ctx context.Context, c cluster.Cluster, _ io.Writer) error {
+		nodes := slices.Clone(started.Load().Peers)
+		for i := range nodes {
+			nodes[i].Address = c.Address(nodes[i].Name)
+		}
+		return s.Setup(ctx, nodes)
+	}
+}
+
+func (s System) load(hasSteps bool) description.Load {
+	return description.Load{Client: s.Dial != nil, Drivers: !s.Drivers.isZero(), Steps: hasSteps}
+}
+
 // describeRoles returns the part of the description that needs no model and calls none of the user's functions.
 func (s System) describeRoles() description.System {
 	return description.System{
@@ -63,6 +122,9 @@ func (s System) describeRole(r Role) description.Role {
 		Main:     r.Main != nil,
 		Image:    r.Image != "",
 		Example:  cluster.Program{Package: r.Package},
+	}
+	if r.Containers != nil {
+		d.Containers = func() cluster.World { return r.Containers(nodeAt) }
 	}
 	if r.Health != nil {
 		d.Health = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {

@@ -8,9 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
@@ -68,26 +66,6 @@ func (s System) name() string {
 		name = path.Base(path.Dir(source))
 	}
 	return cmp.Or(s.Name, strings.Trim(name, "./"), "system")
-}
-
-// world returns the world that the system names, or in which testcontainers describes its nodes, or nil.
-func (s System) world(roles description.System) (world cluster.World) {
-	byRole := map[string]cluster.World{}
-	for _, r := range roles.Roles {
-		if containers := s.role(r.Name).Containers; containers != nil {
-			world = containers(nodeAt)
-			byRole[r.Name] = world
-		}
-	}
-	if combiner, ok := world.(interface {
-		ByRole(map[string]cluster.World) cluster.World
-	}); ok && len(s.Roles) > 0 {
-		world = combiner.ByRole(byRole)
-	}
-	if world != nil && s.World != nil {
-		return worldrules.Simulation(world, sim.World())
-	}
-	return cmp.Or(world, s.World)
 }
 
 func (s System) program(place cluster.Place) cluster.Program {

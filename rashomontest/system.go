@@ -5,21 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/process"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
-	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
@@ -190,51 +185,20 @@ func (s System) trial(hasSteps bool) (trial harness.Trial, err error) {
 
 // target returns the target. The model may be nil.
 func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Target, error) {
-	roles := s.describeRoles()
-	target := harness.Target{
-		Name: s.name(), Ports: s.Ports, Services: cluster.Services{HostNames: s.HostNames}, World: s.world(roles),
-		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, TombstoneLifetime: s.TombstoneLifetime, StartRestarts: s.StartRestarts,
-		Program: s.program, Open: s.open, NoCASOfMissingKeys: s.NoCASOfMissingKeys,
-		Defaults: harness.Defaults{Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts},
-	}
-	roles.Readiness = s.describeReadiness(model)
-	roles.Load = s.load(hasSteps)
-	err := cmp.Or(s.validateRoles(roles), s.useChecks(&target), s.validate(hasSteps), s.useDrivers(&target, hasSteps))
-	if err == nil && s.Compose != nil {
-		err = s.useCompose(&target)
-	}
-	if s.Setup != nil {
-		var started atomic.Pointer[Node] // all nodes have the same Ports for their peers
-		program := target.Program
-		target.Program = func(place cluster.Place) cluster.Program {
-			started.Store(new(nodeAt(place)))
-			return program(place)
-		}
-		target.Bootstrap = func(ctx context.Context, c cluster.Cluster, _ io.Writer) error {
-			nodes := slices.Clone(started.Load().Peers)
-			for i := range nodes {
-				nodes[i].Address = c.Address(nodes[i].Name)
-			}
-			return s.Setup(ctx, nodes)
-		}
-	}
-	roles.Target = target
-	target = roles.Build("", sim.World(), process.World(), systemtest.Containers())
-	target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, len(target.Services.Names))
-	if err == nil && target.World == nil {
-		err = errors.New(`a System with an Image needs: import _ "github.com/rashomon-io/rashomon/rashomontest/containers"`)
-	}
-	if err == nil {
-		target.Claim, err = s.claim()
-	}
+	const containersPackage = "github.com/rashomon-io/rashomon/rashomontest/containers"
+	described, err := s.describe(model, hasSteps)
 	if err != nil {
 		return harness.Target{}, fmt.Errorf("rashomontest: %w", err)
 	}
+	target := described.Build()
+	target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, len(target.Services.Names))
+	if target.World == nil {
+		return harness.Target{}, fmt.Errorf("rashomontest: a System with an Image needs: import _ %q", containersPackage)
+	}
+	if target.Claim, err = s.claim(); err != nil {
+		return harness.Target{}, fmt.Errorf("rashomontest: %w", err)
+	}
 	return target, nil
-}
-
-func (s System) load(hasSteps bool) description.Load {
-	return description.Load{Client: s.Dial != nil, Drivers: !s.Drivers.isZero(), Steps: hasSteps}
 }
 
 func (s System) validate(hasSteps bool) error {

@@ -24,6 +24,7 @@ var dialect = description.Dialect{
 	IsFatal:              isBroken,
 	AsksStoppedNodes:     true,
 	NoLeaderIsError:      true,
+	WorldFollowsFaults:   true,
 	SetsLeader:           true,
 }
 
@@ -54,6 +55,8 @@ func (s *system) describe() description.System {
 	d.Target = s.settingsOfTarget()
 	d.Readiness = s.describeReadiness()
 	d.Load = description.Load{Client: s.hasClient(), Drivers: s.Drivers != nil}
+	d.Worlds = s.describeWorlds()
+	d.InstallClients = s.install()
 	return d
 }
 

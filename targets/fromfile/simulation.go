@@ -61,8 +61,9 @@ func (f *file) simulatesOwnAddresses() bool {
 
 // simulatesImage reports whether the nodes use their image in the simulation. They do if they would in their default world.
 func (f *file) simulatesImage(r role) bool {
-	return !r.runsOnHost() || !r.Image.isEmpty() && f.Trial.World == worldrules.Docker || r.lacksProgram ||
-		f.Drivers != nil && (f.Drivers.Antithesis || f.Drivers.Image != "")
+	namesDocker := !r.Image.isEmpty() && f.Trial.World == worldrules.Docker
+	needsImage := !r.runsOnHost() || r.lacksProgram
+	return needsImage || namesDocker || f.driversUseImages()
 }
 
 // runCommand runs a run or go step to its end, or kills it when ctx ends.

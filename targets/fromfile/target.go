@@ -15,10 +15,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/targets/options"
 )
@@ -48,19 +46,10 @@ func Target(word string) (harness.Target, error) {
 		return harness.Target{}, err
 	}
 	s := &system{file: f}
-	world, reason := f.world()
 	for i, r := range f.inherited {
 		f.inherited[i].lacksProgram = f.onlyInImage(r) != ""
 	}
-	described := s.describe()
-	described.Target.World, described.Target.WorldReason = world, reason
-	target := described.Build(f.commandObstacle(), sim.World(), netnsWorld())
-	if target.World != nil {
-		target.WorldReason = cmp.Or(target.WorldReason, f.simulationReason())
-	}
-	declared := traits.Of(&target)
-	declared.WorldFollowsFaults, declared.InstallBuildsClients = true, true
-	return s.withDrivers(target)
+	return s.withDrivers(s.describe().Build())
 }
 
 // settingsOfTarget translates the keys that need no rule of the description.
@@ -82,7 +71,6 @@ func (s *system) settingsOfTarget() harness.Target {
 	if f.project != nil {
 		target.Services, target.Notes = f.project.Services, f.project.Notes
 	}
-	target.Install = f.install()
 	if f.StartRestarts != nil {
 		target.StartRestarts = cmp.Or(*f.StartRestarts, -1)
 	}

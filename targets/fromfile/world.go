@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
@@ -51,20 +52,37 @@ func (p place) Hosts() map[cluster.Node]string {
 	return hosts
 }
 
-// world returns the world that the file names or that its images require, and the reason, or nil.
-func (f *file) world() (cluster.World, string) {
-	for _, world := range []cluster.World{sim.World(), process.World(), netnsWorld(), dockerWorld()} {
-		if world.Name() == f.Trial.World {
-			return world, "the target file names it"
-		}
+// describeWorlds translates what the file says about where its nodes run. The process and docker worlds are not among
+// the defaults, so that the command can set those up, and a trial's faults can replace them.
+func (f *file) describeWorlds() description.Worlds {
+	return description.Worlds{
+		Named: f.namedWorld(), NamedReason: "the target file names it",
+		Docker: dockerWorld(), DockerReason: f.dockerReason(),
+		Defaults:         []cluster.World{sim.World(), netnsWorld()},
+		Obstacle:         f.commandObstacle(),
+		SimulationReason: f.simulationReason(),
 	}
-	if d := f.Drivers; d != nil && (d.Antithesis || d.Image != "") && f.Compose == "" {
-		return dockerWorld(), "the drivers run in containers"
+}
+
+// namedWorld returns the world that the file names, or nil.
+func (f *file) namedWorld() cluster.World {
+	known := []cluster.World{sim.World(), process.World(), netnsWorld(), dockerWorld()}
+	return xslices.Find(known, func(world cluster.World) bool { return world.Name() == f.Trial.World })
+}
+
+// dockerReason returns what requires the file's images, or "".
+func (f *file) dockerReason() string {
+	if f.driversUseImages() && f.Compose == "" {
+		return "the drivers run in containers"
 	}
 	if missing := f.firstOfRoles(f.onlyInImage); missing != "" {
-		return dockerWorld(), "the target file has an image, and " + missing + " is not on this machine"
+		return "the target file has an image, and " + missing + " is not on this machine"
 	}
-	return nil, ""
+	return ""
+}
+
+func (f *file) driversUseImages() bool {
+	return f.Drivers != nil && (f.Drivers.Antithesis || f.Drivers.Image != "")
 }
 
 // onlyInImage returns the program's executable if the file has an image and this machine lacks the
@@ -90,7 +108,7 @@ func (f *file) exampleProgram(r role) (cluster.Program, error) {
 }
 
 func (f *file) validateWorld() error {
-	if world, _ := f.world(); f.Trial.World != "" && (world == nil || world.Name() != f.Trial.World) {
+	if f.Trial.World != "" && f.namedWorld() == nil {
 		return fmt.Errorf("trial: world: invalid value %q (want sim, process, netns or docker)", f.Trial.World)
 	}
 	return f.eachRole(f.validatePlace)

@@ -3,18 +3,19 @@ package description
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/world/equivalent"
 )
 
-// Build returns the target of a valid system. Unless it has a world, it gets the one that suits it if that is among the given
-// ones. An obstacle keeps the simulation from being that.
-func (s System) Build(obstacle string, worlds ...cluster.World) harness.Target {
+// Build returns the target of a valid system.
+func (s System) Build() harness.Target {
 	target := s.Target
 	target.Roles = s.targetRoles()
 	target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, s.countNodes())
@@ -25,7 +26,15 @@ func (s System) Build(obstacle string, worlds ...cluster.World) harness.Target {
 	s.completePrograms(&target)
 	s.addReadiness(&target)
 	s.addLeaderQueries(&target)
-	s.chooseWorld(&target, obstacle, worlds)
+	target.World, target.WorldReason = s.chooseWorld()
+	declared := traits.Of(&target)
+	declared.WorldFollowsFaults = s.Dialect.WorldFollowsFaults
+	declared.Nodes, declared.Program = s.kinds(), reflect.ValueOf(target.Program).Pointer()
+	declared.Nodes.Separate = !s.Roles[0].Main && !declared.Nodes.Package
+	if s.InstallClients != nil {
+		target.Install = s.InstallClients
+		declared.InstallBuildsClients = true
+	}
 	return target
 }
 

@@ -33,6 +33,9 @@ type System struct {
 	Leader    LeaderQuery
 	Readiness Readiness
 	Load      Load
+	Worlds    Worlds
+	// InstallClients, if not nil, builds the programs of the clients. It becomes the target's Install.
+	InstallClients func(ctx context.Context, world string, progress func(step string)) error
 }
 
 // A Load says what sends requests to the nodes.
@@ -63,6 +66,8 @@ type Role struct {
 
 	// These say what the nodes are, unless they are executables of this machine. Image means that they run only from an image.
 	Package, Main, Image bool
+	// Containers, if not nil, returns the world in which testcontainers describes the nodes.
+	Containers func() cluster.World
 	// Example has the package and the build flags of one node.
 	Example cluster.Program
 	// Addresses, if not empty, says why each node needs an IP address of its own.

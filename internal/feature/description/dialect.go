@@ -24,6 +24,9 @@ type Dialect struct {
 	NoLeaderIsError bool
 	// SetsLeader gives the target Leader and Leaders besides Leaderships.
 	SetsLeader bool
+
+	// WorldFollowsFaults lets a trial of local processes move to network namespaces if its faults need them.
+	WorldFollowsFaults bool
 }
 
 // Names are what the user calls the fields of a [Role].
