@@ -2,8 +2,6 @@
 // would be promised to users who have no use for them.
 package traits
 
-import "github.com/rashomon-io/rashomon/internal/world/worldrules"
-
 // Traits are embedded in harness.Target. They are zero in one that is written by hand.
 type Traits struct{ declared Declared }
 
@@ -14,9 +12,6 @@ func Of(target interface{ traits() *Declared }) *Declared { return target.traits
 
 // Declared are the properties.
 type Declared struct {
-	// Nodes says what the nodes are, while Target.Program is still the function whose code is at Program.
-	Nodes   worldrules.Target
-	Program uintptr
 	// WorldFollowsFaults lets a trial replace the default world with one that can inject its faults.
 	WorldFollowsFaults bool
 	// InstallBuildsClients means that Install builds programs of the clients, which an attached cluster needs too.

@@ -3,13 +3,14 @@ package description
 import (
 	"cmp"
 	"context"
-	"reflect"
+	"errors"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/world/equivalent"
 )
@@ -29,8 +30,6 @@ func (s System) Build() harness.Target {
 	target.World, target.WorldReason = s.chooseWorld()
 	declared := traits.Of(&target)
 	declared.WorldFollowsFaults = s.Dialect.WorldFollowsFaults
-	declared.Nodes, declared.Program = s.kinds(), reflect.ValueOf(target.Program).Pointer()
-	declared.Nodes.Separate = !s.Roles[0].Main && !declared.Nodes.Package
 	if s.InstallClients != nil {
 		target.Install = s.InstallClients
 		declared.InstallBuildsClients = true
@@ -92,15 +91,32 @@ func (s System) completePrograms(target *harness.Target) {
 	}
 }
 
-// complete adds the policy of a node's role to its program.
+// complete adds the policy of a node's role to its program. It returns an outline without calling the front end.
 func (s System) complete(program func(cluster.Place) cluster.Program) func(cluster.Place) cluster.Program {
 	return func(place cluster.Place) cluster.Program {
 		role := s.role(place.Roles[place.Node])
+		if programs.AsksForOutline(place) {
+			return role.outline()
+		}
 		p := program(place)
 		policy := role.Policy.or(s.Policy).or(Policy{p.Restart, p.StopSignal, p.StopGracePeriod})
 		p.Restart, p.StopSignal, p.StopGracePeriod = policy.Restart, policy.StopSignal, policy.StopGracePeriod
 		return s.withEquivalent(p)
 	}
+}
+
+// outline returns a program of the same kind as the role's, which cannot run.
+func (r Role) outline() cluster.Program {
+	const unknown = "outline"
+	switch {
+	case r.Package:
+		return cluster.Program{Package: cmp.Or(r.Example.Package, unknown)}
+	case r.Main:
+		return cluster.Program{Main: func(cluster.Place) error { return errors.ErrUnsupported }}
+	case r.Image:
+		return cluster.Program{Container: cluster.Container{Image: unknown, Only: true}}
+	}
+	return cluster.Program{Path: unknown}
 }
 
 // withEquivalent lets what "rashomon images" builds stand in for a program's image, unless the system builds that itself.

@@ -4,16 +4,11 @@ package programs
 import (
 	"cmp"
 	"maps"
-	"reflect"
-	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
-	"github.com/rashomon-io/rashomon/internal/world/nodekind"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // First returns the program of the first node in the named world, of a cluster that has one node of each role.
@@ -35,23 +30,6 @@ func OfRoles(target harness.Target, world string) (programs []cluster.Program, e
 		programs, err = append(programs, program), cmp.Or(err, invalid)
 	}
 	return programs, err
-}
-
-// Kinds returns what the target's nodes are. Unless its description has declared that, its Program is called with placeholders.
-func Kinds(target harness.Target) worldrules.Target {
-	if declared := traits.Of(&target); declared.Program == reflect.ValueOf(target.Program).Pointer() {
-		return declared.Nodes
-	}
-	contained, _ := OfRoles(target, worldrules.Docker) // A target may refuse any world.
-	first, refused := First(target, worldrules.Sim)
-	if refused != nil {
-		first, refused = First(target, worldrules.Docker)
-	}
-	packages := slices.ContainsFunc([]string{worldrules.Sim, worldrules.Netns}, func(world string) bool { return len(Packages(harness.Trial{Target: target}, world)) > 0 })
-	return worldrules.Target{
-		Package: packages, Main: nodekind.Of(first) == nodekind.Main, Separate: refused == nil && !first.IsFunction() && !packages,
-		ImageOnly: slices.ContainsFunc(contained, func(p cluster.Program) bool { return p.Container.Only }),
-	}
 }
 
 // UsesPackages reports whether any node of the target is a Go package.

@@ -33,6 +33,10 @@ func words(all ...string) func(rashomontest.Node) []string {
 	return func(rashomontest.Node) []string { return all }
 }
 
+func dialNothing(context.Context, string) (rashomontest.Client, error) {
+	return nil, errors.ErrUnsupported
+}
+
 // ofPrograms shows something of each role's program.
 func ofPrograms(show func(cluster.Program) string) func(harness.Target) string {
 	return func(target harness.Target) string {
@@ -193,7 +197,7 @@ func TestFeatures(t *testing.T) {
 		target, err := fromfile.Target("target.yaml")
 		check("YAML", f.want, target, err)
 
-		f.system.Dial = func(context.Context, string) (rashomontest.Client, error) { return nil, errors.ErrUnsupported }
+		f.system.Dial = dialNothing
 		target, err = f.system.Target()
 		check("Go", cmp.Or(f.wantInGo, f.want), target, err)
 	}
