@@ -10,8 +10,8 @@
 //   - [github.com/rashomon-io/rashomon/rashomontest] runs trials, hunts and comparisons.
 //   - [github.com/rashomon-io/rashomon/rashomontest/containers] runs the nodes in containers.
 //   - [github.com/rashomon-io/rashomon/workloads] lists a client's methods for sets, queues, transactions and more.
-//   - [github.com/rashomon-io/rashomon/harness] and [github.com/rashomon-io/rashomon/nemesis] add roles,
-//     probes, membership changes and custom faults.
+//   - [github.com/rashomon-io/rashomon/harness] and [github.com/rashomon-io/rashomon/nemesis] add membership
+//     changes, upgrades and custom faults.
 //   - [github.com/rashomon-io/rashomon/checker] checks a history without a cluster.
 //
 // The other packages hold the types that these refer to, the built-in targets, and the parts of the command.
