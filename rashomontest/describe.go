@@ -22,7 +22,8 @@ import (
 
 var dialect = description.Dialect{
 	Names: description.Names{
-		Nodes: "Nodes", Port: "Port", Restart: "Restart", StopSignal: "StopSignal", StopGracePeriod: "StopGracePeriod",
+		Nodes: "Nodes", Port: "Port", ExtraPorts: "Ports",
+		Restart: "Restart", StopSignal: "StopSignal", StopGracePeriod: "StopGracePeriod",
 	},
 	AlwaysListens:     true,
 	LeaderUsesPort:    true,
@@ -56,7 +57,7 @@ func (s System) describe(model *typedmodel.Workload, hasSteps bool) (description
 	d.Worlds = description.Worlds{Named: s.World, Defaults: []cluster.World{sim.World(), process.World(), systemtest.Containers()}}
 	err := cmp.Or(s.validateRoles(d), s.useChecks(&d.Target), s.validate(hasSteps), s.useDrivers(&d.Target, hasSteps))
 	if err == nil && s.Compose != nil {
-		err = s.useCompose(&d.Target)
+		err = s.useCompose(&d)
 	}
 	if s.Setup != nil {
 		s.useSetup(&d.Target)

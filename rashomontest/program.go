@@ -6,9 +6,9 @@ import (
 	"path"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
@@ -19,15 +19,25 @@ type Containers func(nodeAt func(cluster.Place) Node) cluster.World
 // Compose describes a system's nodes by a Compose file. Create it with package rashomontest/compose.
 type Compose func(ports []string) (cluster.Services, func(cluster.Place) cluster.Program, []string, error)
 
-// useCompose gives the target the nodes of the Compose file.
-func (s System) useCompose(target *harness.Target) (err error) {
-	target.Services, target.Program, target.Notes, err = s.Compose(s.Ports)
-	target.Services.HostNames = s.HostNames
-	target.Ports = xslices.Map(s.Ports, func(entry string) string {
+// useCompose gives the description the nodes of the Compose file.
+func (s System) useCompose(d *description.System) error {
+	services, program, notes, err := s.Compose(s.Ports)
+	if err != nil {
+		return err
+	}
+	d.Target.Ports = xslices.Map(s.Ports, func(entry string) string {
 		name, _, _ := strings.Cut(entry, ":")
 		return name
 	})
-	return err
+	services, problem := d.RequirePorts(services)
+	if problem != nil {
+		return explainProblem(problem)
+	}
+	services.HostNames = s.HostNames
+	d.Target.Services = services
+	d.Target.Program = program
+	d.Target.Notes = notes
+	return nil
 }
 
 var errOneProgram = errors.New("a System needs exactly one of Package, Command, Image, Containers and Main, or else Compose")

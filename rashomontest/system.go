@@ -191,7 +191,6 @@ func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Targe
 		return harness.Target{}, fmt.Errorf("rashomontest: %w", err)
 	}
 	target := described.Build()
-	target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, len(target.Services.Names))
 	if target.World == nil {
 		return harness.Target{}, fmt.Errorf("rashomontest: a System with an Image needs: import _ %q", containersPackage)
 	}

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/feature/compose"
 )
 
@@ -56,7 +55,7 @@ func (f *file) servesAt(index int) bool {
 	if f.Drivers != nil && f.Drivers.Antithesis && !f.hasClient() {
 		return false // Its commands know their own addresses.
 	}
-	return f.described.Topology(len(f.Nodes)).Serves(cluster.Names(len(f.Nodes))[index])
+	return f.described.ServesAt(index, len(f.Nodes))
 }
 
 // runsClientCode reports whether clients are programs, which connect wherever a node sends them.

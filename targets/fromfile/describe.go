@@ -17,7 +17,8 @@ import (
 
 var dialect = description.Dialect{
 	Names: description.Names{
-		Nodes: "count", Port: "port", Restart: "restart", StopSignal: "stop-signal", StopGracePeriod: "stop-grace-period",
+		Nodes: "count", Port: "port", ExtraPorts: "ports",
+		Restart: "restart", StopSignal: "stop-signal", StopGracePeriod: "stop-grace-period",
 	},
 	ExtraPortsFollowMain: true,
 	LeaderOnlyAdvice:     `add "leader-only: true"`,

@@ -38,7 +38,8 @@ type Config struct {
 	Ports []string // the extra ports, each NAME or NAME:NUMBER
 	Data  []string // the directories that disk faults affect
 
-	// Serves reports whether clients connect to the node at an index of Nodes.
+	// Serves reports whether clients connect to the node at an index of Nodes. If it is nil, the caller decides that from
+	// the result, in which a node's unlisted main port is cluster.ExposedPort and its unlisted extra ports are 0.
 	Serves func(index int) bool
 	// ClientsFollow means that clients connect to any address that a node advertises.
 	ClientsFollow bool

@@ -51,13 +51,15 @@ func (p *Project) addPorts(c Config, clientPorts []string) {
 			continue
 		}
 		service, ports := p.from.Services[name], map[string]int{}
-		client, serves := 0, c.Serves(i)
+		undecided := c.Serves == nil
+		serves := !undecided && c.Serves(i)
+		client := 0
 		switch listed := listedPorts(service); {
 		case clientPorts[i] != "":
 			client = p.port(service, clientPorts[i], "nodes: ["+name)
 		case len(listed) > 0:
 			client = listed[0]
-		case serves:
+		case serves, undecided:
 			client = cluster.ExposedPort
 		}
 		p.Port = cmp.Or(p.Port, max(client, 0))
@@ -65,8 +67,11 @@ func (p *Project) addPorts(c Config, clientPorts []string) {
 			ports[""] = client
 		}
 		for j, extra := range extraNames {
-			if which := cmp.Or(extraPorts[j], extra); serves || portNumber(service, which) != 0 {
+			which := cmp.Or(extraPorts[j], extra)
+			if serves {
 				ports[extra] = p.port(service, which, "ports: ["+extra)
+			} else if number := portNumber(service, which); number != 0 || undecided {
+				ports[extra] = number
 			}
 		}
 		p.changeHost(name, func(host *cluster.Host) {

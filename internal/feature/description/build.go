@@ -19,7 +19,7 @@ import (
 func (s System) Build() harness.Target {
 	target := s.Target
 	target.Roles = s.targetRoles()
-	target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, s.countNodes())
+	target.Defaults.Nodes = cmp.Or(target.Defaults.Nodes, s.countNodes(), len(target.Services.Names))
 	target.Defaults.Workload = cmp.Or(target.Defaults.Workload, s.defaultWorkload())
 	if s.Port != nil {
 		target.Services.Port = *s.Port

@@ -29,8 +29,8 @@ type Dialect struct {
 	WorldFollowsFaults bool
 }
 
-// Names are what the user calls the fields of a [Role].
+// Names are what the user calls the settings that a [Problem] may be about.
 type Names struct {
-	Nodes, Port                          string
+	Nodes, Port, ExtraPorts              string
 	Restart, StopSignal, StopGracePeriod string
 }

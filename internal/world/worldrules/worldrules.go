@@ -21,6 +21,9 @@ const (
 // UsualPort is the main port of nodes that have addresses of their own, unless their target or image names another.
 const UsualPort = 7000
 
+// ExposedPortIfAny is like cluster.ExposedPort, but the node has the default port unless its image exposes exactly one.
+const ExposedPortIfAny = cluster.ExposedPort - 1
+
 // A Platform is a GOOS and a GOARCH.
 type Platform struct{ OS, Arch string }
 

@@ -26,15 +26,19 @@ const (
 func Ports(spec cluster.Spec, node cluster.Node, preferred int, provisional func() (cluster.Program, imagefiles.Image, error)) (map[string]int, error) {
 	ports, chosen := map[string]int{}, spec.Services.Hosts[node].Ports
 	for i, name := range slices.Concat([]string{""}, spec.Ports) {
-		ports[name] = cmp.Or(chosen[name], cmp.Or(spec.Services.Port, UsualPort)+i)
-		if ports[name] != cluster.ExposedPort {
+		usual := cmp.Or(spec.Services.Port, UsualPort) + i
+		ports[name] = cmp.Or(chosen[name], usual)
+		optional := ports[name] == worldrules.ExposedPortIfAny
+		if ports[name] != cluster.ExposedPort && !optional {
 			continue
 		}
 		_, image, err := provisional()
-		if err == nil {
-			ports[name], err = onlyPort(cmp.Or(spec.Services.Names[node], node), image.Ports)
-		}
 		if err != nil {
+			return nil, err
+		}
+		if optional && len(image.Ports) != 1 {
+			ports[name] = usual
+		} else if ports[name], err = onlyPort(cmp.Or(spec.Services.Names[node], node), image.Ports); err != nil {
 			return nil, err
 		}
 	}
@@ -82,5 +86,6 @@ func onlyPort(service string, exposed []int) (int, error) {
 	if len(exposed) > 0 {
 		found = fmt.Sprint("the ports ", exposed)
 	}
-	return 0, fmt.Errorf("service %s lists no port, and its image exposes %s; name the client port in the target file, as in \"nodes: [%[1]s:PORT]\"", service, found)
+	return 0, fmt.Errorf("service %s lists no port, and its image exposes %s; name the client port among the nodes, as in \"%[1]s:PORT\", "+
+		"or give the service a role that does not serve", service, found)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/rashomontest/compose"
 	_ "github.com/rashomon-io/rashomon/rashomontest/containers"
@@ -72,6 +73,12 @@ var policies = ofPrograms(func(p cluster.Program) string {
 func equivalents(target harness.Target) string {
 	show := func(p cluster.Program) string { return p.Container.Equivalent }
 	return ofPrograms(show)(target) + "; " + show(target.Services.Companions["job"])
+}
+
+// ports shows the default main port, and the own ports of two nodes.
+func ports(target harness.Target) string {
+	s := target.Services
+	return fmt.Sprint(s.Port, " ", s.Hosts["n1"].Ports, " ", s.Hosts["n2"].Ports)
 }
 
 // A feature is written in both ways. Want is what show returns, or a part of the error if show is nil.
@@ -139,6 +146,27 @@ var features = map[string]struct {
 		keys: `compose: jobs.yaml, nodes: ["api:80"]`, system: system{Compose: compose.File("jobs.yaml", "api:80")},
 		show: func(t harness.Target) string { return fmt.Sprint(t.Services.Optional) }, want: "map[job:true]",
 	},
+	"a worker needs no port": {
+		keys: `compose: workers.yaml, nodes: [api, worker], ports: [admin], roles: [{name: api, count: 1, serves: true}, {name: worker}]`,
+		system: system{
+			Compose: compose.File("workers.yaml", "api", "worker"), Ports: []string{"admin"},
+			Roles: roles{{Name: "api", Nodes: 1, Serves: true}, {Name: "worker"}},
+		},
+		show: ports, want: "80 map[admin:81] map[]", wantInGo: fmt.Sprintf("80 map[admin:81] map[:%d]", worldrules.ExposedPortIfAny),
+	},
+	"a server needs its image's port": {
+		keys: `compose: workers.yaml, nodes: [api, worker]`, system: system{Compose: compose.File("workers.yaml", "api", "worker")},
+		show: ports, want: fmt.Sprintf("80 map[] map[:%d]", cluster.ExposedPort),
+	},
+	"a server needs every extra port": {
+		keys:   `compose: workers.yaml, nodes: [api, worker], ports: [admin]`,
+		system: system{Compose: compose.File("workers.yaml", "api", "worker"), Ports: []string{"admin"}},
+		want:   "service worker has no TCP port",
+	},
+	"each service is a node": {
+		keys: `compose: workers.yaml, nodes: [api, worker]`, system: system{Compose: compose.File("workers.yaml", "api", "worker")},
+		show: func(t harness.Target) string { return fmt.Sprint(t.Defaults.Nodes) }, want: "2",
+	},
 	"settings": {
 		keys:   `program: [a, "{{.Settings.batch}}"], settings: {batch: [8, 1]}`,
 		system: system{Command: "a", Settings: map[string][]string{"batch": {"8", "1"}}, Args: func(n rashomontest.Node) []string { return []string{n.Settings["batch"]} }},
@@ -165,7 +193,16 @@ var features = map[string]struct {
 		},
 		want: "true 1s true 2",
 	},
-	"invalid policy":       {keys: `program: [a], restart: often`, system: system{Command: "a", Restart: "often"}, want: `invalid restart policy "often"`},
+	"invalid policy": {keys: `program: [a], restart: often`, system: system{Command: "a", Restart: "often"}, want: `invalid restart policy "often"`},
+	"serving dependency": {
+		keys:   `program: [a], roles: [{name: db, serves: true, dependency: true}]`,
+		system: system{Command: "a", Roles: roles{{Name: "db", Serves: true, Dependency: true}}},
+		want:   "db: a dependency cannot serve",
+	},
+	"errors use the user's words": {
+		keys: `program: [a], roles: [{name: db, count: -1}]`, system: system{Command: "a", Roles: roles{{Name: "db", Nodes: -1}}},
+		want: "target.yaml:1:56: roles: db: count: -1 is out of range", wantInGo: "invalid Nodes of the role db: -1 is out of range",
+	},
 	"invalid signal":       {keys: `program: [a], stop-signal: HALT`, system: system{Command: "a", StopSignal: "HALT"}, want: `invalid stop signal "HALT"`},
 	"invalid period":       {keys: `program: [a], stop-grace-period: 1h`, system: system{Command: "a", StopGracePeriod: time.Hour}, want: "at most 10m"},
 	"invalid availability": {keys: `program: [a], claims: {available: often}`, system: system{Command: "a", Available: "often"}, want: `"often"`},
@@ -180,6 +217,7 @@ func TestFeatures(t *testing.T) {
 		}
 	}
 	write("compose.yaml", `services: {api: {image: "redis:7", restart: "on-failure:3", stop_signal: SIGQUIT, stop_grace_period: 30s}}`)
+	write("workers.yaml", `services: {api: {image: api, ports: [80, {name: admin, target: 81}]}, worker: {image: worker}}`)
 	write("jobs.yaml", `services:
   api: {image: "redis:7", depends_on: {job: &optional {condition: service_started, required: false}, db: *optional}}
   job: {image: "postgres:15", depends_on: [db]}

@@ -1,0 +1,56 @@
+package description
+
+import (
+	"fmt"
+	"maps"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
+)
+
+// ServesAt reports whether clients connect to the node at an index, among so many nodes.
+func (s System) ServesAt(index, nodes int) bool {
+	return s.Topology(nodes).Serves(cluster.Names(nodes)[index])
+}
+
+// RequirePorts completes the services of a Compose file that was read without [System.ServesAt]. A node that serves must have all
+// ports. Any other node keeps those that it has, including the one that its image may expose.
+func (s System) RequirePorts(services cluster.Services) (cluster.Services, *Problem) {
+	services.Hosts = maps.Clone(services.Hosts)
+	nodes := cluster.Names(len(services.Names))
+	for i, node := range nodes {
+		host := services.Hosts[node]
+		if s.ServesAt(i, len(nodes)) {
+			if problem := s.requireExtraPorts(services.Names[node], host); problem != nil {
+				return services, problem
+			}
+		} else if host.Ports != nil {
+			host.Ports = optionalPorts(host.Ports)
+			services.Hosts[node] = host
+		}
+	}
+	return services, nil
+}
+
+func (s System) requireExtraPorts(service string, host cluster.Host) *Problem {
+	for _, name := range s.Target.Ports {
+		if number, asked := host.Ports[name]; asked && number == 0 {
+			err := fmt.Errorf(`service %s has no TCP port for %q; use a name from its ports, or a number, as in "%[2]s:8080"`, service, name)
+			return &Problem{Setting: s.Dialect.Names.ExtraPorts, Err: err}
+		}
+	}
+	return nil
+}
+
+// optionalPorts returns the ports of a node that does not serve.
+func optionalPorts(ports map[string]int) map[string]int {
+	kept := map[string]int{}
+	for name, number := range ports {
+		if number == cluster.ExposedPort {
+			kept[name] = worldrules.ExposedPortIfAny
+		} else if number != 0 {
+			kept[name] = number
+		}
+	}
+	return kept
+}
