@@ -23,8 +23,9 @@ type sighting struct {
 func sightingsOf(run *history.Run, result checker.Result) (all []sighting) {
 	for i, v := range result.Foremost(run.Manifest.Claim) {
 		s := sighting{finding: cmp.Or(v.Known, identity.Signature(v.Identity), string(v.Anomaly)), known: v.Known != ""}
-		counts := s.known || i == 0 && result.AsClaimed == checker.NotAsClaimed
-		if counts && !slices.ContainsFunc(all, func(other sighting) bool { return other.finding == s.finding }) {
+		isForemost := i == 0 && result.AsClaimed == checker.NotAsClaimed
+		isRepeated := slices.ContainsFunc(all, func(other sighting) bool { return other.finding == s.finding })
+		if (s.known || isForemost) && !isRepeated {
 			s.after = identity.Before(run, v.At())
 			all = append(all, s)
 		}
@@ -41,7 +42,12 @@ type avoidance struct {
 }
 
 func newAvoidance(claim history.Claim, keepsGoing bool) *avoidance {
-	return &avoidance{keepsGoing: keepsGoing, known: policy.Of(claim).Known(), trials: map[identity.Kind]int{}, seen: map[string][][]identity.Kind{}}
+	return &avoidance{
+		keepsGoing: keepsGoing,
+		known:      policy.Of(claim).Known(),
+		trials:     map[identity.Kind]int{},
+		seen:       map[string][][]identity.Kind{},
+	}
 }
 
 // add records a trial with events of some kinds.
@@ -80,8 +86,8 @@ func (a *avoidance) kinds() (avoided []identity.Kind) {
 	return avoided
 }
 
-// likeliest returns the kind that preceded most of the sightings. Among equals, it prefers the one that fewest other trials had.
-// Most seeds have some delay, so that counts only if nothing else is left.
+// likeliest returns the kind that preceded most of the sightings. Among equals, it prefers the one that fewest other
+// trials had. Most seeds have some delay, so that counts only if nothing else is left.
 func (a *avoidance) likeliest(sightings [][]identity.Kind) identity.Kind {
 	all := slices.Concat(sightings...)
 	counts := map[identity.Kind]int{}
@@ -102,7 +108,7 @@ func anyOf(kinds, wanted []identity.Kind) bool {
 // drawAvoided decides whether a seed avoids the findings. The others show whether those still occur, and look for
 // further bugs that need the same events.
 func (d *draw) drawAvoided() {
-	if len(d.learned.avoid) > 0 && deal(d, "findings", []option[bool]{{true, 3}, {false, 1}}) {
+	if len(d.learned.avoid) > 0 && deal(d, "findings", mostSeeds) {
 		d.avoided = d.learned.avoid
 	}
 	delete(d.choices, "findings") // so that no favor changes the shares
@@ -122,7 +128,7 @@ func (m *Mix) allows(d *draw, f fault) bool {
 // withoutAvoided removes the faults that the seed avoids, and the modifiers if nothing else is left.
 func (m *Mix) withoutAvoided(d *draw, all faults) faults {
 	kept := xslices.Filter(all, func(f fault) bool { return m.allows(d, f) })
-	if len(d.avoided) > 0 && !slices.ContainsFunc(kept, func(f fault) bool { return !f.isModifier() }) {
+	if len(d.avoided) > 0 && xslices.Count(kept, fault.isModifier) == len(kept) {
 		return nil
 	}
 	return kept

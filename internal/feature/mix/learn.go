@@ -64,18 +64,25 @@ func knownAt(index uint64) uint64 {
 	if n < leastKnown {
 		return 0
 	}
-	low := bits.Len64(n) - 2
-	return min(n>>low<<low, mostKnown)
+	const significantBits = 2
+	dropped := bits.Len64(n) - significantBits
+	return min(n>>dropped<<dropped, mostKnown)
 }
 
 func newLearner(findings *avoidance) *learner {
 	l := &learner{
-		stages: map[uint64]*stage{}, drawn: map[uint64]plan{}, pending: map[uint64]observation{},
-		states: map[string]int32{}, sites: siteTable{}, reachable: map[string]bool{},
-		findings: findings, first: knowledge{avoid: findings.kinds()},
+		stages:    map[uint64]*stage{},
+		first:     knowledge{avoid: findings.kinds()},
+		drawn:     map[uint64]plan{},
+		pending:   map[uint64]observation{},
+		states:    map[string]int32{},
+		sites:     siteTable{},
+		findings:  findings,
+		reachable: map[string]bool{},
 	}
 	for n := uint64(leastKnown); n <= mostKnown; n *= 2 {
-		l.stages[n], l.stages[n+n/2] = &stage{ready: make(chan struct{})}, &stage{ready: make(chan struct{})}
+		l.stages[n] = &stage{ready: make(chan struct{})}
+		l.stages[n+n/2] = &stage{ready: make(chan struct{})}
 	}
 	return l
 }
@@ -111,38 +118,54 @@ func (l *learner) learn(index uint64, runDir string) {
 
 // add adds the next trial, and publishes the stage that it completes.
 func (l *learner) add(trial plan, seen observation) {
-	failed, result := seen.AsClaimed == checker.NotAsClaimed, yield{choices: trial.choices, cost: seen.cost(trial)}
-	for _, state := range seen.states {
-		if _, known := l.states[state]; !known && len(l.states) < maxStates {
-			l.states[state] = int32(len(l.states))
-		}
-		if number, known := l.states[state]; known {
-			result.states = append(result.states, number)
-		}
-	}
-	l.yields = append(l.yields, result)
+	failed := seen.AsClaimed == checker.NotAsClaimed
+	cost := seen.cost(trial)
+	l.yields = append(l.yields, yield{choices: trial.choices, states: l.number(seen.states), cost: cost})
 	l.templates.Add(seen.templates)
 	l.takeovers.Add(seen.takeovers)
 	l.findings.add(seen.kinds, seen.sightings)
-	l.sites.add(trial, seen.visits, result.cost, failed || len(seen.sightings) > 0)
+	l.sites.add(trial, seen.visits, cost, failed || len(seen.sightings) > 0)
 	for _, row := range seen.Coverage {
 		if row.Faults > 0 {
 			l.reachable[row.Name] = l.reachable[row.Name] || row.Reach != counts.Unreachable
 		}
 	}
-	l.latest.failsPOSIX, l.latest.started = l.latest.failsPOSIX || failed && trial.posix, cmp.Or(l.latest.started, seen.started)
-	s := l.stages[uint64(len(l.yields))]
-	if s == nil {
-		return
+	if failed && trial.posix {
+		l.latest.failsPOSIX = true
 	}
-	s.knowledge = l.latest
-	s.avoid = l.findings.kinds()
-	s.takeover = l.takeovers.Lines()
-	s.favor, s.triggers, s.sites, s.unreachable = favors(l.yields, len(l.states)), l.templates.Triggers(), l.sites.weighted(l.yields), map[string]bool{}
+	l.latest.started = cmp.Or(l.latest.started, seen.started)
+	if s := l.stages[uint64(len(l.yields))]; s != nil {
+		s.knowledge = l.summarize()
+		close(s.ready)
+	}
+}
+
+// number returns the numbers of some states, without those beyond maxStates.
+func (l *learner) number(states []string) (numbers []int32) {
+	for _, state := range states {
+		if _, known := l.states[state]; !known && len(l.states) < maxStates {
+			l.states[state] = int32(len(l.states))
+		}
+		if number, known := l.states[state]; known {
+			numbers = append(numbers, number)
+		}
+	}
+	return numbers
+}
+
+// summarize returns what the trials so far have shown.
+func (l *learner) summarize() knowledge {
+	k := l.latest
+	k.avoid = l.findings.kinds()
+	k.takeover = l.takeovers.Lines()
+	k.favor = favors(l.yields, len(l.states))
+	k.triggers = l.templates.Triggers()
+	k.sites = l.sites.weighted(l.yields)
+	k.unreachable = map[string]bool{}
 	for family, reachable := range l.reachable {
-		s.unreachable[family] = !reachable
+		k.unreachable[family] = !reachable
 	}
-	close(s.ready)
+	return k
 }
 
 // await returns the knowledge for the trial with the given index.
