@@ -12,7 +12,11 @@ import (
 )
 
 // simulatedAbsences outlast what systems keep for a node that is away, such as hints and tombstones.
-var simulatedAbsences = []option[time.Duration]{{150 * time.Second, 4}, {40 * time.Second, 3}, {longestSimulatedAbsence, 1}}
+var simulatedAbsences = []option[time.Duration]{
+	{value: 150 * time.Second, weight: 4},
+	{value: 40 * time.Second, weight: 3},
+	{value: longestSimulatedAbsence, weight: 1},
+}
 
 const longestSimulatedAbsence = 7 * time.Minute
 
@@ -22,16 +26,19 @@ func (s *schedule) withAbsence(options []option[pattern]) []option[pattern] {
 	if s.leaderless {
 		weight = 12
 	}
-	if s.untimed {
+	if s.untimed { // whose other patterns have lower weights too
 		weight /= 4
 	}
-	return append(slices.Clip(options), option[pattern]{pattern{"long absence", outages, (*schedule).longAbsence}, weight})
+	absence := pattern{"long absence", outages, (*schedule).longAbsence}
+	return append(slices.Clip(options), option[pattern]{value: absence, weight: weight})
 }
 
 // longAbsence keeps one node away for the whole phase, while the others delete what it has stored. A reset
 // discards what was sent to it, and lets it reconnect at once. In a partition, both sides delete.
 func (s *schedule) longAbsence() {
-	f := cmp.Or(s.oneOf(kill("one"), partition("one").in("reset"), partition("one").in("reset")), s.oneOf(powerLoss("one"), pause("one")))
+	preferred := s.oneOf(kill("one"), partition("one").in(reset), partition("one").in(reset))
+	fallback := s.oneOf(powerLoss("one"), pause("one"))
+	f := cmp.Or(preferred, fallback)
 	if f.isNone() {
 		return
 	}
@@ -54,43 +61,53 @@ func (m *Mix) longestAbsence() time.Duration {
 // planAbsence completes the plan of a longAbsence. The rate is low, so that it costs little more than idle nodes do.
 func (m *Mix) planAbsence(d *draw, p plan, fixed spec.Trial) plan {
 	const (
-		usualOperations, mostOperations      = 700, 6000
-		warmupOperations, recoveryOperations = 250, 30
-		leastRate, mostRate                  = 3, 150
+		usualOperations     = 700
+		mostOperations      = 6000 // which shortens the absence if the user has set a high rate
+		warmupOperations    = 250  // so that the node has something to delete
+		recoveryOperations  = 30
+		leastRate, mostRate = 3, 150
 	)
+	p.absence = true
 	p.Workload = cmp.Or(p.Workload, deal(d, "workload of an absence", m.deleting))
+	p.Deletes = cmp.Or(p.Deletes, usualDeletes)
 	length := m.longestAbsence()
 	if m.virtual {
 		length = min(length, deal(d, "absence", simulatedAbsences))
 	}
-	p.absence = true
-	p.Deletes = cmp.Or(p.Deletes, usualDeletes)
 	length = cmp.Or(fixed.Duration, length)
-	p.Rate = cmp.Or(fixed.Rate, min(max(math.Round(usualOperations/length.Seconds()), leastRate), mostRate))
-	timeFor := func(operations float64) time.Duration {
-		if p.Rate < 0 {
-			return time.Duration(operations) * ms
-		}
-		return rounded(time.Duration(operations / p.Rate * float64(time.Second)))
+	p.Rate = cmp.Or(fixed.Rate, clamp(math.Round(usualOperations/length.Seconds()), leastRate, mostRate))
+	p.Duration = cmp.Or(fixed.Duration, min(length, p.timeFor(mostOperations)))
+
+	restart := kill("all") // which discards what the others have queued for the node
+	if !usually(d.random) && m.faults.contains(p.Nodes, restart) {
+		p.faults.add(restart.timed(instant.high, rounded(p.Duration/2)))
 	}
-	p.Duration = cmp.Or(fixed.Duration, min(length, timeFor(mostOperations)))
-	restart := kill("all")
-	if !usually(d.random) && m.faults.has(p.Nodes, func(known fault) bool { return known == restart }) {
-		p.faults.add(restart.timed(instant.high, rounded(p.Duration/2))) // which discards what the others have queued for the node
-	}
-	p.Warmup = cmp.Or(fixed.Warmup, max(p.Warmup, min(timeFor(warmupOperations), length/2)))
-	p.Recovery = cmp.Or(fixed.Recovery, max(p.Recovery, min(timeFor(recoveryOperations), length/2)))
+	p.Warmup = cmp.Or(fixed.Warmup, max(p.Warmup, min(p.timeFor(warmupOperations), length/2)))
+	p.Recovery = cmp.Or(fixed.Recovery, max(p.Recovery, min(p.timeFor(recoveryOperations), length/2)))
 	return p
+}
+
+// timeFor returns how long the trial takes for some operations. Without a limit on the rate, it assumes 1 ms for each.
+func (p plan) timeFor(operations float64) time.Duration {
+	if p.Rate < 0 {
+		return time.Duration(operations) * ms
+	}
+	return rounded(time.Duration(operations / p.Rate * float64(time.Second)))
 }
 
 // keepTombstones keeps every absence within the target's tombstone lifetime, unless the user has timed the faults.
 // Overlapping faults can keep a node away for the whole phase, and TCP can then take as long again to resume.
 func (m *Mix) keepTombstones(p *plan) {
+	const (
+		phasesPerLifetime    = 3 // one for the absence, one for TCP and one for the repair
+		intervalsPerLifetime = 8 // a fault can outlast its interval
+		mostRate             = 400
+	)
 	lifetime := m.target.TombstoneLifetime
 	if lifetime <= 0 {
 		return
 	}
-	limit := rounded(lifetime / 3)
+	limit := rounded(lifetime / phasesPerLifetime)
 	if p.absence {
 		limit = m.longestAbsence()
 	}
@@ -100,12 +117,12 @@ func (m *Mix) keepTombstones(p *plan) {
 	switch {
 	case p.Duration <= limit:
 	case m.fixed.Duration == 0:
-		const mostRate = 400
-		p.Rate = cmp.Or(m.fixed.Rate, max(p.Rate, min(math.Round(p.Rate*p.Duration.Seconds()/limit.Seconds()), mostRate)))
+		sameOperations := math.Round(p.Rate * p.Duration.Seconds() / limit.Seconds())
+		p.Rate = cmp.Or(m.fixed.Rate, max(p.Rate, min(sameOperations, mostRate)))
 		p.Duration = limit
-	case len(p.faults) > 0 && m.fixed.Interval == 0 && len(m.fixed.Waits) == 0:
+	case len(p.faults) > 0 && !hasFixedTiming(m.fixed):
 		p.faults = p.faults.changed(inTurn)
-		p.Interval = min(cmp.Or(p.Interval, time.Second), rounded(lifetime/8))
+		p.Interval = min(cmp.Or(p.Interval, time.Second), rounded(lifetime/intervalsPerLifetime))
 	}
 }
 
@@ -127,7 +144,7 @@ func withoutJumps(f fault) fault {
 		return f
 	}
 	f.written = ""
-	return f.in("drift")
+	return f.in(drift)
 }
 
 // inTurn makes a fault take turns with the others, at the trial's interval.
@@ -135,7 +152,7 @@ func inTurn(f fault) fault {
 	switch {
 	case f == overlap:
 		return fault{}
-	case f.Delay == 0:
+	case !f.isLinkDelay():
 		return f.timed(0, 0)
 	}
 	return f

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
@@ -25,6 +26,15 @@ var (
 
 // anyShape leaves the choice of the shape to the nemesis.
 const anyShape = ""
+
+// These are the modes that patterns ask for.
+const (
+	silent     = string(cluster.Silent)
+	reset      = string(cluster.Reset)
+	hang       = "hang"
+	drift      = "drift"
+	syncErrors = string(cluster.SyncErrors)
+)
 
 // newFault returns a fault without timing, in any mode.
 func newFault(name, shape string) fault {
@@ -85,6 +95,12 @@ func (f fault) failsSyncs() bool        { return f.row().FailsSyncs }
 func (f fault) isGraceful() bool        { return f.row().Graceful }
 func (f fault) skewsClocks() bool       { return f.row().On == family.OnClocks }
 func (f fault) changesMembers() bool    { return f.row().On == family.OnMembers }
+
+// isLinkDelay reports whether the fault is a latency of a set size, which is too small to disrupt anything.
+func (f fault) isLinkDelay() bool { return f.Delay != 0 }
+
+// hitsOneLink reports whether the fault leaves all nodes connected by way of others.
+func (f fault) hitsOneLink() bool { return f.Shape == "link" || f.Shape == "link-one-way" }
 
 // hitsQuorum reports whether no quorum is left to serve during the fault.
 func (f fault) hitsQuorum() bool {

@@ -20,18 +20,52 @@ type load struct {
 
 var (
 	loads = []option[load]{
-		{load{8 * time.Second, 50, 8}, 12}, {load{4 * time.Second, 150, 0}, 10}, {load{12 * time.Second, 25, 0}, 10}, {load{longestDuration, 20, 0}, 1},
-		{load{8 * time.Second, 20, 1}, 5}, {load{4 * time.Second, 150, 12}, 8}, {load{3 * time.Second, 400, 0}, 2},
+		{weight: 12, value: load{duration: 8 * time.Second, rate: 50, clientsPerNode: 8}},
+		{weight: 10, value: load{duration: 4 * time.Second, rate: 150}},
+		{weight: 10, value: load{duration: 12 * time.Second, rate: 25}},
+		{weight: 1, value: load{duration: longestDuration, rate: 20}},
+		{weight: 5, value: load{duration: 8 * time.Second, rate: 20, clientsPerNode: 1}},
+		{weight: 8, value: load{duration: 4 * time.Second, rate: 150, clientsPerNode: 12}},
+		{weight: 2, value: load{duration: 3 * time.Second, rate: 400}},
 	}
 	realLoads = []option[load]{
-		{load{10 * time.Second, 150, 0}, 4}, {load{10 * time.Second, 50, 0}, 4}, {load{10 * time.Second, 500, 0}, 1}, {load{longestDuration, 50, 0}, 1},
+		{weight: 4, value: load{duration: 10 * time.Second, rate: 150}},
+		{weight: 4, value: load{duration: 10 * time.Second, rate: 50}},
+		{weight: 1, value: load{duration: 10 * time.Second, rate: 500}},
+		{weight: 1, value: load{duration: longestDuration, rate: 50}},
 	}
-	syncTimes = []option[time.Duration]{{0, 3}, {time.Microsecond, 2}, {200 * time.Microsecond, 1}, {5 * ms, 3}, {20 * ms, 2}}
-	// A longer timeout lets clients see the replies that a fault has held back.
-	clientTimeouts = []option[time.Duration]{{0, 3}, {patientTimeout, 2}}
-	intervals      = []option[time.Duration]{{150 * ms, 1}, {300 * ms, 2}, {600 * ms, 3}, {1200 * ms, 2}}
+	syncTimes = []option[time.Duration]{
+		{weight: 3, value: 0}, // the world's default
+		{weight: 2, value: time.Microsecond},
+		{weight: 1, value: 200 * time.Microsecond},
+		{weight: 3, value: 5 * ms},
+		{weight: 2, value: 20 * ms},
+	}
+	clientTimeouts = []option[time.Duration]{
+		{weight: 3, value: 0},              // what the trial derives
+		{weight: 2, value: patientTimeout}, // which lets clients see the replies that a fault has held back
+	}
+	intervals = []option[time.Duration]{
+		{weight: 1, value: 150 * ms},
+		{weight: 2, value: 300 * ms},
+		{weight: 3, value: 600 * ms},
+		{weight: 2, value: 1200 * ms},
+	}
 	// Real nodes take seconds to start and to elect a leader.
-	realIntervals = []option[time.Duration]{{600 * ms, 1}, {1200 * ms, 2}, {2400 * ms, 2}}
+	realIntervals = []option[time.Duration]{
+		{weight: 1, value: 600 * ms},
+		{weight: 2, value: 1200 * ms},
+		{weight: 2, value: 2400 * ms},
+	}
+)
+
+// These are what patterns ask of the load. Rates are in operations per second.
+const (
+	steadyRate     = 50   // some requests meet each fault
+	busyRate       = 150  // nearly always, a request is in flight
+	heavyRate      = 400  // files grow quickly, and updates of a key conflict
+	saturatingRate = 1000 // queues fill up
+	manyClients    = 12   // for each node
 )
 
 const (
@@ -47,31 +81,44 @@ const (
 
 // prefer adapts the load to a pattern. If it raises the rate, it shortens a simulated trial, and the reverse.
 func (l load) prefer(p preference, virtual bool) load {
-	const mostOperations, shortest = 1000, 3 * time.Second
-	l.clientsPerNode = cmp.Or(p.clientsPerNode, l.clientsPerNode)
+	const (
+		mostOperations = 1000
+		shortest       = 3 * time.Second
+	)
 	if l.rate < p.leastRate {
-		l.rate, l.clientsPerNode = p.leastRate, cmp.Or(p.clientsPerNode, l.clientsPerNode/2*2) // one client could not keep up
+		l.rate = p.leastRate
+		if l.clientsPerNode == 1 { // which could not keep up
+			l.clientsPerNode = 0
+		}
 		if virtual {
 			l.duration = min(l.duration, max(shortest, time.Duration(mostOperations/l.rate)*time.Second))
 		}
 	}
 	if l.duration < p.leastDuration {
-		l.duration, l.rate = p.leastDuration, max(p.leastRate, math.Round(l.rate*l.duration.Seconds()/p.leastDuration.Seconds()))
+		sameOperations := math.Round(l.rate * l.duration.Seconds() / p.leastDuration.Seconds())
+		l.duration = p.leastDuration
+		l.rate = max(p.leastRate, sameOperations)
 	}
+	l.clientsPerNode = cmp.Or(p.clientsPerNode, l.clientsPerNode)
 	return l
 }
 
 // clients returns the trial's number of clients, or 0 for the default.
 func (l load) clients(workload string, nodes int) int {
+	const (
+		fewestClients = 2 // or no operations would overlap
+		usualNodes    = 3 // A smaller cluster gets as many clients.
+	)
 	switch {
 	case l.clientsPerNode == 1 && nodes > 0: // one for each node, or its answers would never be checked
-		return max(2, nodes)
+		return max(fewestClients, nodes)
 	case l.clientsPerNode > 1 && placeOf(workload).ManyClients:
-		return l.clientsPerNode * max(nodes, 3)
+		return l.clientsPerNode * max(nodes, usualNodes)
 	}
 	return 0
 }
 
+// stretched returns a duration at a tempo. One below a millisecond stands for "at once", and stays.
 func stretched(d time.Duration, tempo float64) time.Duration {
 	if d < ms {
 		return d

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -23,11 +24,7 @@ type plan struct {
 // draw returns a trial with the fixed fields. Ahead is as in aging.Start.
 func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 	p := plan{Trial: fixed.Or(spec.Trial{Warmup: warmup, Recovery: m.recovery()})}
-	chosen, interval := choose(d.random, realLoads), choose(d.random, realIntervals)
-	if m.virtual {
-		chosen, interval = deal(d, "load", loads), choose(d.random, intervals)
-		p.Trial = p.Or(spec.Trial{SyncTime: deal(d, "sync time", syncTimes), Timeout: deal(d, "timeout", clientTimeouts)})
-	}
+	chosen, interval := m.drawPace(d, &p)
 	if p.Age == 0 {
 		p.Trial = p.Or(spec.Trial{Nodes: deal(d, "nodes", m.nodes), Settings: m.drawSettings(d)})
 	}
@@ -42,64 +39,94 @@ func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
 	if s.prefer.absence {
 		return m.planAbsence(d, p, fixed)
 	}
-	// Each workload has its turn before any is preferred, because it may reach code that no other does.
-	p.Workload = cmp.Or(p.Workload, deal(d, "workload", m.workloads))
-	if fixed.Workload == "" && d.dealt["workload"] > uint64(len(m.workloads)) && m.serves(s.prefer.workload) && usually(d.random) {
-		p.Workload, d.choices["workload"] = s.prefer.workload, s.prefer.workload
-	}
+	p.Workload = m.drawWorkload(d, fixed.Workload, s.prefer.workload)
 	m.drawDeletes(d, &p)
-	if m.policy(p.Workload).Available() == "" && !slices.Contains(m.request.modifiers, livenessCheck) {
-		p.faults = xslices.Filter(p.faults, func(f fault) bool { return f != livenessCheck })
-	}
+	m.dropUnclaimedLiveness(&p)
 	p.Timeout = cmp.Or(fixed.Timeout, s.prefer.timeout, p.Timeout)
-	chosen = chosen.prefer(s.prefer, m.virtual)
-	p.Trial = p.Or(spec.Trial{Duration: chosen.duration, Rate: chosen.rate})
-	if workloadtable.Of(p.Workload).HasClients() && (m.freeServer || s.prefer.clientsPerNode > 0) {
-		p.Concurrency = cmp.Or(p.Concurrency, chosen.clients(p.Workload, cmp.Or(p.Nodes, s.nodes)))
-	}
+	m.applyLoad(&p, chosen, s)
+
 	tempo := 1.0
 	if m.freeServer && len(p.faults) > 0 {
 		tempo = drawTempo(d, m.failover.median)
 		p.stretch(tempo, fixed)
 	}
-	for _, f := range p.faults { // A request that is forwarded and replicated crosses several links, and tests little if it times out.
-		if least := 10 * f.Delay; least > cmp.Or(p.Timeout, usualTimeout) {
-			p.Timeout = cmp.Or(fixed.Timeout, least)
-		}
+	p.outwaitLatency(fixed)
+	if m.virtual {
+		p.SyncTime = cmp.Or(fixed.SyncTime, s.prefer.syncTimeAt(tempo, p.SyncTime))
 	}
-	if s.prefer.clientsPerNode > 0 && p.SyncTime > 5*ms { // or a store that syncs each write alone would answer almost nothing
-		s.prefer.syncTime = ms
-	}
-	if m.virtual { // The tempo stretches long syncs too, so that as many requests overlap one.
-		p.SyncTime = cmp.Or(fixed.SyncTime, min(stretched(s.prefer.syncTime, tempo), longestSync), p.SyncTime)
-	}
-	// Under faults, about one operation in five is a write that succeeds. Some faults should follow the threshold.
-	if p.Rate >= 0 { // A negative rate has no limit.
-		p.Rate = max(p.Rate, math.Ceil(7*float64(ahead)/p.Duration.Seconds()))
-	}
+	p.raiseRateFor(ahead)
 	m.drawValueSize(d, &p.Trial)
 	return p
 }
 
+// drawPace chooses the load and the interval between faults, which a pattern may still change. In simulation, it also
+// sets the time of a sync and the clients' timeout.
+func (m *Mix) drawPace(d *draw, p *plan) (chosen load, interval time.Duration) {
+	chosen = choose(d.random, realLoads)
+	interval = choose(d.random, realIntervals)
+	if m.virtual {
+		chosen = deal(d, "load", loads)
+		interval = choose(d.random, intervals)
+		p.Trial = p.Or(spec.Trial{SyncTime: deal(d, "sync time", syncTimes), Timeout: deal(d, "timeout", clientTimeouts)})
+	}
+	return chosen, interval
+}
+
+// drawWorkload returns the fixed workload, or chooses one. Each has its turn before any is preferred, because it may
+// reach code that no other does.
+func (m *Mix) drawWorkload(d *draw, fixed, preferred string) string {
+	const dimension = "workload"
+	dealt := deal(d, dimension, m.workloads)
+	if fixed != "" {
+		return fixed
+	}
+	allHadATurn := d.dealt[dimension] > uint64(len(m.workloads))
+	if allHadATurn && m.serves(preferred) && usually(d.random) {
+		d.choices[dimension] = preferred
+		return preferred
+	}
+	return dealt
+}
+
+// dropUnclaimedLiveness removes the liveness check if the workload's claim promises no service, unless the user wants it.
+func (m *Mix) dropUnclaimedLiveness(p *plan) {
+	if m.policy(p.Workload).Available() == "" && !slices.Contains(m.request.modifiers, livenessCheck) {
+		p.faults = xslices.Filter(p.faults, func(f fault) bool { return f != livenessCheck })
+	}
+}
+
+// applyLoad gives a trial the chosen load, as its pattern prefers it.
+func (m *Mix) applyLoad(p *plan, chosen load, s *schedule) {
+	chosen = chosen.prefer(s.prefer, m.virtual)
+	p.Trial = p.Or(spec.Trial{Duration: chosen.duration, Rate: chosen.rate})
+	variesClients := m.freeServer || s.prefer.clientsPerNode > 0
+	if variesClients && workloadtable.Of(p.Workload).HasClients() {
+		p.Concurrency = cmp.Or(p.Concurrency, chosen.clients(p.Workload, cmp.Or(p.Nodes, s.nodes)))
+	}
+}
+
+// outwaitLatency raises the clients' timeout above the delays of the links. A request tests little if it times out.
+func (p *plan) outwaitLatency(fixed spec.Trial) {
+	const linksPerRequest = 10 // if it is forwarded and replicated
+	for _, f := range p.faults {
+		if least := linksPerRequest * f.Delay; least > cmp.Or(p.Timeout, usualTimeout) {
+			p.Timeout = cmp.Or(fixed.Timeout, least)
+		}
+	}
+}
+
+// raiseRateFor makes a trial fast enough to cross a threshold that is some writes ahead.
+func (p *plan) raiseRateFor(writes int) {
+	// Under faults, about one operation in five is a write that succeeds. Some faults should follow the threshold.
+	const operationsPerWrite = 7
+	if p.Rate >= 0 { // A negative rate has no limit.
+		p.Rate = max(p.Rate, math.Ceil(operationsPerWrite*float64(writes)/p.Duration.Seconds()))
+	}
+}
+
 // drawFaults chooses the faults of a trial, unless they are fixed.
 func (m *Mix) drawFaults(d *draw, t spec.Trial) *schedule {
-	target := &m.target
-	s := &schedule{
-		vocabulary: vocabulary{}, triggers: triggerSource{target.Moments, target.Elected, d.learned.triggers, d.learned.started, d.learned.takeover}, random: d.random,
-		nodes: cmp.Or(t.Nodes, len(target.Services.Names)), duration: t.Duration, untimed: !m.virtual || t.Interval != 0 || len(t.Waits) > 0,
-		aged: t.Age > 0, knowsLeader: m.knowsLeader(),
-		fixedTiming: t.Interval != 0 || len(t.Waits) > 0, elects: m.mayElect(), serves: m.serves,
-		leaderless:    m.isLeaderless(),
-		ordersByClock: m.needs(guarantee.SmallClockErrors),
-		allowsAbsence: m.deletesIn(t.Workload) && m.fixed.Duration <= m.longestAbsence() && t.Interval == 0 && len(t.Waits) == 0,
-	}
-	s.tested = testedNodes(m.target, s.nodes)
-	for g, words := range m.faults {
-		s.vocabulary[g] = xslices.Filter(words, func(w option[word]) bool { return m.allows(d, w.value.fault) })
-	}
-	if t.Age > 0 || t.Nodes == 1 { // the nodes stay as they were aged, or as few
-		s.vocabulary[members], s.vocabulary[upgrades] = nil, nil
-	}
+	s := m.newSchedule(d, t)
 	switch {
 	case t.Nemesis == "":
 		s.draw(d)
@@ -114,4 +141,41 @@ func (m *Mix) drawFaults(d *draw, t spec.Trial) *schedule {
 		s.words.add(modifier)
 	}
 	return s
+}
+
+// newSchedule returns a schedule for a trial, without any faults yet.
+func (m *Mix) newSchedule(d *draw, t spec.Trial) *schedule {
+	nodes := cmp.Or(t.Nodes, len(m.target.Services.Names))
+	fixedTiming := hasFixedTiming(t)
+	fitsAbsence := !fixedTiming && m.fixed.Duration <= m.longestAbsence()
+	return &schedule{
+		vocabulary:    m.vocabularyFor(d, t),
+		triggers:      newTriggerSource(m.target, d.learned),
+		random:        d.random,
+		nodes:         nodes,
+		tested:        testedNodes(m.target, nodes),
+		duration:      t.Duration,
+		untimed:       !m.virtual || fixedTiming,
+		fixedTiming:   fixedTiming,
+		aged:          t.Age > 0,
+		knowsLeader:   m.knowsLeader(),
+		elects:        m.mayElect(),
+		leaderless:    m.isLeaderless(),
+		ordersByClock: m.needs(guarantee.SmallClockErrors),
+		serves:        m.serves,
+		allowsAbsence: fitsAbsence && m.deletesIn(t.Workload),
+	}
+}
+
+// vocabularyFor returns the words that one trial may have.
+func (m *Mix) vocabularyFor(d *draw, t spec.Trial) vocabulary {
+	v := vocabulary{}
+	for g, words := range m.faults {
+		v[g] = xslices.Filter(words, func(w option[word]) bool { return m.allows(d, w.value.fault) })
+	}
+	if t.Age > 0 || t.Nodes == 1 { // the nodes stay as they were aged, or as few
+		delete(v, members)
+		delete(v, upgrades)
+	}
+	return v
 }

@@ -9,19 +9,19 @@ import (
 var (
 	// replicaPatterns replace those about elections for a system without a leader.
 	replicaPatterns = slices.Concat(localPatterns, []option[pattern]{
-		{pattern{"conflicts", outages, (*schedule).conflicts}, 16},
-		{pattern{"interrupted repairs", outages, (*schedule).interruptedRepairs}, 14},
-		{pattern{"lagging followers", outages, (*schedule).laggingFollowers}, 6},
-		{pattern{"asynchronous links", outages, (*schedule).asynchronousLinks}, 4},
-		{pattern{"broken connections", outages, (*schedule).brokenConnections}, 5},
-		{pattern{"named steps", namedSteps, (*schedule).interruptedSteps}, 50},
-		{pattern{"interrupted changes", members, (*schedule).interruptedChanges}, 12},
+		{weight: 16, value: pattern{"conflicts", outages, (*schedule).conflicts}},
+		{weight: 14, value: pattern{"interrupted repairs", outages, (*schedule).interruptedRepairs}},
+		{weight: 6, value: pattern{"lagging followers", outages, (*schedule).laggingFollowers}},
+		{weight: 4, value: pattern{"asynchronous links", outages, (*schedule).asynchronousLinks}},
+		{weight: 5, value: pattern{"broken connections", outages, (*schedule).brokenConnections}},
+		{weight: 50, value: pattern{"named steps", namedSteps, (*schedule).interruptedSteps}},
+		{weight: 12, value: pattern{"interrupted changes", members, (*schedule).interruptedChanges}},
 	})
 	// Where the last writer wins, one large jump excuses the order of all later writes.
 	smallClockAdditions = []option[pattern]{
-		{pattern{"none", outages, func(*schedule) {}}, 5},
-		{pattern{"drifting", clocks, (*schedule).driftClocks}, 1},
-		{pattern{"skewed", clocks, (*schedule).skewClocks}, 2},
+		{weight: 5, value: pattern{"none", outages, func(*schedule) {}}},
+		{weight: 1, value: pattern{"drifting", clocks, (*schedule).driftClocks}},
+		{weight: 2, value: pattern{"skewed", clocks, (*schedule).skewClocks}},
 	}
 )
 
@@ -39,25 +39,27 @@ func withOwnMerge(workload option[string]) option[string] {
 
 // conflicts has nodes update the same keys in quick succession before they hear from each other.
 func (s *schedule) conflicts() {
-	s.prefer = preference{leastRate: 400, fewestNodes: true}
-	s.repeat(s.oneOf(partition("one"), partition("one").in("reset"), partition("isolated")), span{500 * ms, 1500 * ms}, span{1000 * ms, 2000 * ms})
+	s.prefer = preference{leastRate: heavyRate, fewestNodes: true}
+	cut := s.oneOf(partition("one"), partition("one").in(reset), partition("isolated"))
+	s.repeat(cut, timing{length: span{500 * ms, 1500 * ms}, gap: span{1000 * ms, 2000 * ms}})
 	s.addLatency(linkDelay)
 }
 
 // interruptedRepairs restarts nodes while they hold updates for one that is away. Only a comparison of the
 // replicas can then repair it.
 func (s *schedule) interruptedRepairs() {
-	s.prefer = preference{leastRate: 50}
-	away := s.oneOf(kill("one"), partition("one").in("reset"))
+	s.prefer = preference{leastRate: steadyRate}
+	away := s.oneOf(kill("one"), partition("one").in(reset))
 	if either(s.random) {
 		s.words.add(away.lasting())
 	} else {
-		s.repeat(away, span{1000 * ms, 3000 * ms}, span{2000 * ms, 4000 * ms})
+		s.repeat(away, timing{length: span{1000 * ms, 3000 * ms}, gap: span{2000 * ms, 4000 * ms}})
 	}
-	s.repeat(s.oneOf(kill("one"), kill("all"), powerLoss("one"), powerLoss("all")), instant, span{800 * ms, 2000 * ms})
+	restart := s.oneOf(kill("one"), kill("all"), powerLoss("one"), powerLoss("all"))
+	s.repeat(restart, timing{length: instant, gap: span{800 * ms, 2000 * ms}})
 }
 
 // driftClocks causes a few errors of some tens of milliseconds.
 func (s *schedule) driftClocks() {
-	s.repeat(s.oneOf(clock("all").in("drift")), span{200 * ms, 600 * ms}, span{2000 * ms, 4000 * ms})
+	s.repeat(s.oneOf(clock("all").in(drift)), timing{length: span{200 * ms, 600 * ms}, gap: span{2000 * ms, 4000 * ms}})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/family"
@@ -29,14 +30,19 @@ type request struct {
 	required  []string // families without which the hunt cannot pass
 }
 
+// nemesis returns the hunt's fixed faults, given their text. A trial that is kept may have some that no text describes.
+func (c Config) nemesis(text string) (harness.Nemesis, error) {
+	if c.KeepTrial && c.Trial.Nemesis != nil && c.Fixed.Nemesis == "" {
+		return c.Trial.Nemesis, nil
+	}
+	return nemesis.Parse(text, 0, c.Families...)
+}
+
 // requestedFaults returns the request that the trial's nemesis amounts to, if any.
 func requestedFaults(c Config, fixed spec.Trial) (r request) {
-	faults := c.Trial.Nemesis
-	if c.Fixed.Nemesis != "" || !c.KeepTrial || faults == nil {
-		faults, _ = nemesis.Parse(fixed.Nemesis, 0, c.Families...) // a trial reports the error
-	}
+	faults, _ := c.nemesis(fixed.Nemesis) // a trial reports the error
 	schedule, ok := faults.(nemesis.Schedule)
-	if !ok || fixed.Interval != 0 || len(fixed.Waits) > 0 || schedule.Requested().Timed {
+	if !ok || hasFixedTiming(fixed) || schedule.Requested().Timed {
 		return r
 	}
 	r.asked = schedule.Requested()
@@ -64,35 +70,29 @@ func asWritten(word requested.Word) fault {
 func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 	all := newVocabulary(ctx, c, size)
 	known := slices.Concat(all[outages], all[degraders], all[clocks], all[members], all[betweenRoles])
-	optional := family.Names(func(row *family.Row) bool { return row.Default }) // which a trial may skip and still pass
-	if r.asked.All {
-		optional = allFamilies()
-	}
-	var families, skipped, required, refusable []string
+	restricted := *r
 	for _, asked := range r.asked.Words {
-		if !asked.Whole {
-			return nil
-		}
-		family, ifSupported := asked.Name, asked.IfSupported
-		families = append(families, family)
-		if ifSupported {
-			refusable = append(refusable, family)
-		}
-		supported := slices.ContainsFunc(known, func(w option[word]) bool { return w.value.Family == family })
+		supported := slices.ContainsFunc(known, func(w option[word]) bool { return w.value.Family == asked.Name })
 		switch {
-		case !supported && !slices.Contains(optional, family) && (!ifSupported || !slices.Contains(allFamilies(), family)):
+		case !asked.Whole:
+			return nil
+		case !supported && !r.maySkip(asked):
 			return nil // if it cannot be injected, each trial says why
 		case !supported:
-			skipped = append(skipped, family)
+			restricted.skipped = append(restricted.skipped, asked.Name)
 		case !r.asked.All:
-			required = append(required, family)
+			restricted.required = append(restricted.required, asked.Name)
+		}
+		restricted.families = append(restricted.families, asked.Name)
+		if asked.IfSupported {
+			restricted.optional = append(restricted.optional, asked.Name)
 		}
 	}
-	if len(skipped) == len(r.words) {
+	if len(restricted.skipped) == len(restricted.families) {
 		return nil
 	}
-	r.mixed = true
-	r.families, r.skipped, r.required, r.optional = families, skipped, required, refusable
+	restricted.mixed = true
+	*r = restricted
 	for g, words := range all {
 		if g != liveness {
 			all[g] = xslices.Filter(words, func(w option[word]) bool { return slices.Contains(r.families, w.value.Family) })
@@ -101,17 +101,22 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 	return all
 }
 
-// allFamilies returns the built-in families that "all" stands for.
-func allFamilies() []string {
-	return family.Names(func(row *family.Row) bool { return !row.ByName })
+// maySkip reports whether a hunt may pass without a family that cannot be injected.
+func (r request) maySkip(asked requested.Word) bool {
+	row := family.Named(asked.Name)
+	if row.Custom || row.ByName {
+		return false
+	}
+	return row.Default || r.asked.All || asked.IfSupported
 }
 
 // drawRequested chooses the faults of a seed that keeps the request's words. Some seeds inject
 // only one of them, after a log line.
 func (s *schedule) drawRequested(d *draw, r request) {
 	s.usesInterval = true
-	if s.triggers.available() && deal(d, "log line", []option[bool]{{false, 2}, {true, 1}}) {
-		s.words.add(r.words[s.random.IntN(len(r.words))].waiting(0, s.triggers.choose(s.random, 5)))
+	if s.triggers.available() && deal(d, "log line", aThirdOfSeeds) {
+		f := r.words[s.random.IntN(len(r.words))]
+		s.words.add(f.waiting(0, s.triggers.choose(s.random, usualMoments)))
 		return
 	}
 	s.words = slices.Clone(r.words)
@@ -120,9 +125,12 @@ func (s *schedule) drawRequested(d *draw, r request) {
 // drawMixed chooses the faults of a seed that draws from the restricted mix.
 func (s *schedule) drawMixed(d *draw, r request) {
 	if len(s.vocabulary[outages]) == 0 {
-		s.words, s.usesInterval = xslices.FilterMap(r.families, func(family string) (fault, bool) {
-			return newFault(family, anyShape), !slices.Contains(r.skipped, family)
-		}), true
+		for _, name := range r.families {
+			if !slices.Contains(r.skipped, name) {
+				s.words = append(s.words, newFault(name, anyShape))
+			}
+		}
+		s.usesInterval = true
 		return
 	}
 	// A wrong clock matters together with other faults and takes no time from them, so every seed has one.
@@ -158,10 +166,15 @@ func (m *Mix) Requested() (all, skipped, required []string) {
 	return m.request.families, m.request.skipped, m.request.required
 }
 
-// skewLimit returns the word that limits clock errors, if there is one. The other limits have shaped the vocabulary.
-func (r request) skewLimit() faults {
-	if r.asked.MaxSkew == 0 {
-		return nil
+// appliedTo returns a seed's faults with the request's if-supported, and its limit on clock errors. The other limits have
+// shaped the vocabulary.
+func (r request) appliedTo(drawn faults) (words faults) {
+	for _, f := range drawn {
+		f.IfSupported = slices.Contains(r.optional, f.Family)
+		words = append(words, f)
 	}
-	return faults{{written: faulttext.MaxSkew(r.asked.MaxSkew)}}
+	if r.asked.MaxSkew > 0 && words.has(fault.skewsClocks) {
+		words = append(words, fault{written: faulttext.MaxSkew(r.asked.MaxSkew)})
+	}
+	return words
 }

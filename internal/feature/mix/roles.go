@@ -16,24 +16,30 @@ import (
 // rolePatterns are for servers that use the nodes of other roles. Their bugs are in how they deal with a call that fails
 // or takes long: in retries, pools, caches and locks.
 var rolePatterns = []option[pattern]{
-	{pattern{"lost replies", betweenRoles, (*schedule).lostReplies}, 24},
-	{pattern{"restarted roles", betweenRoles, (*schedule).restartedRoles}, 16},
-	{pattern{"cuts between roles", betweenRoles, (*schedule).cutsBetweenRoles}, 16},
-	{pattern{"late calls", betweenRoles, (*schedule).lateCalls}, 20},
+	{weight: 24, value: pattern{"lost replies", betweenRoles, (*schedule).lostReplies}},
+	{weight: 16, value: pattern{"restarted roles", betweenRoles, (*schedule).restartedRoles}},
+	{weight: 16, value: pattern{"cuts between roles", betweenRoles, (*schedule).cutsBetweenRoles}},
+	{weight: 20, value: pattern{"late calls", betweenRoles, (*schedule).lateCalls}},
 }
 
 // veryPatient is a client timeout that outlasts a server's own timeout and its retry.
 const veryPatient = 4 * patientTimeout
 
 // stalledCalls holds up single requests between two of their calls, while the others go on.
-var stalledCalls = attack{"stalled calls", []option[sites.Kind]{{sites.Network, 1}}, []option[fault]{{pause(sites.StalledGoroutine), 1}}, 3, false}
+var stalledCalls = attack{
+	name:           "stalled calls",
+	kinds:          only(sites.Network),
+	faults:         only(pause(sites.StalledGoroutine)),
+	count:          3,
+	outlastsLeases: true,
+}
 
 // attacks returns the target's attacks. Servers over a store do nearly all their work in calls.
 func (m *Mix) attacks() []option[attack] {
 	if programs.Groups(m.target) == 1 {
 		return attacks
 	}
-	return append(slices.Clip(attacks), option[attack]{stalledCalls, 14})
+	return append(slices.Clip(attacks), option[attack]{value: stalledCalls, weight: 14})
 }
 
 // outlastingLeases gives a stall the length of a short lease. Stalls of single requests may overlap.
@@ -59,7 +65,7 @@ func (s *schedule) withRoles(options []option[pattern]) []option[pattern] {
 		return slices.Concat(rolePatterns, options)
 	}
 	return slices.Concat(rolePatterns, xslices.Map(localPatterns, func(p option[pattern]) option[pattern] {
-		p.weight = (p.weight + 1) / 2
+		p.weight = (p.weight + 1) / 2 // so that rolePatterns get most seeds
 		return p
 	}))
 }
@@ -67,23 +73,26 @@ func (s *schedule) withRoles(options []option[pattern]) []option[pattern] {
 // lostReplies has no other faults, and patient clients. An operation whose outcome is unknown could explain an update
 // that was applied twice.
 func (s *schedule) lostReplies() {
-	f := s.oneOf(lostReply(anyShape).in("reset"), lostReply(anyShape).in("reset"), lostReply(anyShape).in("hang"))
+	lost := lostReply(anyShape)
+	f := s.oneOf(lost.in(reset), lost.in(reset), lost.in(hang))
 	if f.isNone() {
 		return
 	}
 	workloads := xslices.Filter(repeatableUpdates(), func(w option[string]) bool { return s.serves(w.value) })
-	s.prefer = preference{workload: choose(s.random, workloads), leastRate: 50, noAdditions: true, timeout: veryPatient}
-	length, gap := span{100 * ms, 3000 * ms}, span{300 * ms, 1500 * ms}
-	if f.Mode == "reset" {
-		length, gap = span{}, span{30 * ms, 500 * ms}
+	s.prefer = preference{workload: choose(s.random, workloads), leastRate: steadyRate, noAdditions: true, timeout: veryPatient}
+	if f.Mode == reset {
+		s.repeatAtOwnRate(f, timing{gap: span{30 * ms, 500 * ms}})
+	} else {
+		s.repeatAtOwnRate(f, timing{length: span{100 * ms, 3000 * ms}, gap: span{300 * ms, 1500 * ms}})
 	}
-	s.repeatAtOwnRate(f, length, gap)
 }
 
 // restartedRoles makes callers connect again, and lose what they or their stores kept in memory.
 func (s *schedule) restartedRoles() {
-	s.prefer = preference{leastRate: 50, timeout: choose(s.random, clientTimeouts)}
-	s.repeat(s.oneOf(kill("one")), choose(s.random, []option[span]{{instant, 1}, {outage, 1}}), span{700 * ms, 2500 * ms})
+	s.prefer = preference{leastRate: steadyRate, timeout: choose(s.random, clientTimeouts)}
+	restart := s.oneOf(kill("one"))
+	length := choose(s.random, []option[span]{{value: instant, weight: 1}, {value: outage, weight: 1}})
+	s.repeat(restart, timing{length: length, gap: span{700 * ms, 2500 * ms}})
 	if either(s.random) {
 		s.addCallLatency()
 	}
@@ -91,10 +100,10 @@ func (s *schedule) restartedRoles() {
 
 // cutsBetweenRoles keeps one caller from hearing what the others do, briefly or for longer than its timeouts.
 func (s *schedule) cutsBetweenRoles() {
-	s.prefer = preference{leastRate: 50, timeout: choose(s.random, clientTimeouts)}
-	f := s.oneOf(partition("one").in("reset"), partition("one").in("silent"), partition(anyShape))
-	if f.Mode == "reset" && either(s.random) {
-		s.repeat(f, instant, span{100 * ms, 600 * ms})
+	s.prefer = preference{leastRate: steadyRate, timeout: choose(s.random, clientTimeouts)}
+	f := s.oneOf(partition("one").in(reset), partition("one").in(silent), partition(anyShape))
+	if f.Mode == reset && either(s.random) {
+		s.repeat(f, timing{length: instant, gap: span{100 * ms, 600 * ms}})
 	} else {
 		s.alternate(span{600 * ms, 4000 * ms}, f)
 	}
@@ -106,8 +115,10 @@ func (s *schedule) cutsBetweenRoles() {
 // lateCalls lets a caller go on after its timeout has passed or its lock has expired. The fault must begin during a call,
 // so calls are many and slow.
 func (s *schedule) lateCalls() {
-	s.prefer = preference{leastRate: 150, leastDuration: manyElections, timeout: veryPatient}
-	s.alternate(span{600 * ms, 5000 * ms}, s.oneOf(pause("one")), s.oneOf(pause("one"), partition("one").in("silent"), latency("one")))
+	s.prefer = preference{leastRate: busyRate, leastDuration: manyElections, timeout: veryPatient}
+	first := s.oneOf(pause("one"))
+	second := s.oneOf(pause("one"), partition("one").in(silent), latency("one"))
+	s.alternate(span{600 * ms, 5000 * ms}, first, second)
 	s.addCallLatency()
 }
 
@@ -119,10 +130,10 @@ func (s *schedule) addCallLatency() {
 }
 
 // repeatAtOwnRate is like repeat for a fault that is so quick that it needs no turn in real time either.
-func (s *schedule) repeatAtOwnRate(f fault, length, gap span) {
+func (s *schedule) repeatAtOwnRate(f fault, t timing) {
 	untimed := s.untimed
 	s.untimed = s.fixedTiming
-	s.repeat(f, length, gap)
+	s.repeat(f, t)
 	s.untimed = untimed
 }
 
@@ -133,5 +144,7 @@ func testedNodes(target harness.Target, size int) []cluster.Node {
 
 // mayElect reports whether a role may have a leader: the target names one, or a role under test is behind the servers.
 func (m *Mix) mayElect() bool {
-	return m.knowsLeader() || programs.Groups(m.target) > 1+xslices.Count(m.target.Roles, func(r harness.Role) bool { return r.Dependency && !r.Driver })
+	dependencies := xslices.Count(m.target.Roles, func(r harness.Role) bool { return r.Dependency && !r.Driver })
+	testedGroups := programs.Groups(m.target) - dependencies
+	return m.knowsLeader() || testedGroups > 1
 }

@@ -3,7 +3,6 @@ package mix
 import (
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -34,38 +33,24 @@ type schedule struct {
 }
 
 var (
-	instant     = span{ms, 30 * ms}         // shorter than any failure detector's timeout
-	outage      = span{150 * ms, 1500 * ms} // about as long as an election timeout
-	linkDelay   = span{ms, 40 * ms}         // enough to separate protocol steps, too little to cause elections
-	faultCounts = []option[int]{{1, 4}, {2, 4}, {3, 2}}
+	instant    = span{ms, 30 * ms}                  // shorter than any failure detector's timeout
+	outage     = span{150 * ms, 1500 * ms}          // about as long as an election timeout
+	linkDelay  = span{ms, 40 * ms}                  // enough to separate protocol steps, too little to cause elections
+	longOutage = span{outage.high, 4 * time.Second} // for systems with long timeouts
 )
+
+// A timing has the ranges of a word's mean length and mean gap. Without a length, it leaves that to the nemesis.
+type timing struct{ length, gap span }
 
 // draw chooses a pattern and an addition to it.
 func (s *schedule) draw(d *draw) {
-	dimension, options, fallback := "pattern", patterns, s.unrelated
-	switch {
-	case s.untimed:
-		options, fallback = untimedPatterns, s.takeTurns
-	case s.aged:
-		dimension, options = "pattern of an old cluster", agedPatterns
-	case s.nodes == 1:
-		dimension, options = "pattern of one node", localPatterns
-	case s.leaderless:
-		options = replicaPatterns
-	}
-	if len(s.vocabulary[betweenRoles]) > 0 {
-		options = s.withRoles(options)
-	}
-	if s.allowsAbsence && !s.aged && s.nodes != 1 {
-		options = s.withAbsence(options)
-	}
+	dimension, options := s.patterns()
 	s.apply(d, dimension, options)
 	if s.prefer.noAdditions {
 		return
 	}
-	if !slices.ContainsFunc(s.words, func(f fault) bool { return f.Delay == 0 }) { // the vocabulary lacks its outages
-		s.words, s.prefer = nil, preference{}
-		fallback()
+	if xslices.Count(s.words, fault.isLinkDelay) == len(s.words) { // the vocabulary lacks the pattern's outages
+		s.startOver()
 	}
 	s.apply(d, "addition", additions)
 	if s.ordersByClock {
@@ -76,9 +61,47 @@ func (s *schedule) draw(d *draw) {
 	if s.aged && either(s.random) {
 		s.restart()
 	}
-	s.repeat(s.choose(upgrades), span{}, span{600 * ms, 1500 * ms})
-	if check := s.choose(liveness); !check.isNone() && len(s.words) > 0 && deal(d, "liveness", []option[bool]{{false, 3}, {true, 1}}) {
+	s.repeat(s.choose(upgrades), timing{gap: span{600 * ms, 1500 * ms}})
+	check := s.choose(liveness)
+	if !check.isNone() && len(s.words) > 0 && deal(d, "liveness", aQuarterOfSeeds) {
 		s.words.add(check)
+	}
+}
+
+// patterns returns those that suit the trial, and the dimension in which they are dealt.
+func (s *schedule) patterns() (dimension string, options []option[pattern]) {
+	dimension = "pattern"
+	switch {
+	case s.untimed:
+		options = untimedPatterns
+	case s.aged:
+		dimension = "pattern of an old cluster"
+		options = agedPatterns
+	case s.nodes == 1:
+		dimension = "pattern of one node"
+		options = localPatterns
+	case s.leaderless:
+		options = replicaPatterns
+	default:
+		options = patterns
+	}
+	if len(s.vocabulary[betweenRoles]) > 0 {
+		options = s.withRoles(options)
+	}
+	if s.allowsAbsence && !s.aged && s.nodes != 1 {
+		options = s.withAbsence(options)
+	}
+	return dimension, options
+}
+
+// startOver replaces the pattern with one that takes whichever outages there are.
+func (s *schedule) startOver() {
+	s.words = nil
+	s.prefer = preference{}
+	if s.untimed {
+		s.takeTurns()
+	} else {
+		s.unrelated()
 	}
 }
 
@@ -98,22 +121,24 @@ func (s *schedule) apply(d *draw, dimension string, options []option[pattern]) {
 	}
 }
 
-// repeat adds a fault, unless it is none, with a mean length and a mean gap from the given ranges. An empty range of
-// lengths leaves that to the nemesis.
-func (s *schedule) repeat(f fault, length, gap span) {
-	switch {
-	case f.isNone():
-	case s.untimed:
+// repeat adds a fault, unless it is none.
+func (s *schedule) repeat(f fault, t timing) {
+	if f.isNone() {
+		return
+	}
+	if s.untimed {
 		s.words.add(f)
 		if len(s.words) > 1 {
 			s.words.add(overlap)
 		}
 		s.usesInterval = true
-	case length == span{}:
-		s.words.add(f.timed(0, s.limited(gap.choose(s.random))))
-	default:
-		s.words.add(f.timed(length.choose(s.random), s.limited(gap.choose(s.random))))
+		return
 	}
+	var length time.Duration
+	if t.length != (span{}) {
+		length = t.length.choose(s.random)
+	}
+	s.words.add(f.timed(length, s.limited(t.gap.choose(s.random))))
 }
 
 // alternate adds faults that take turns at an interval from the range. Unlike those of repeat, they never overlap, so
@@ -122,7 +147,13 @@ func (s *schedule) alternate(interval span, each ...fault) {
 	for _, f := range each {
 		s.words.add(f)
 	}
-	s.prefer.interval, s.usesInterval = interval.choose(s.random), true
+	s.takeTurnsAt(interval)
+}
+
+// takeTurnsAt gives the words without a rate of their own an interval from the range.
+func (s *schedule) takeTurnsAt(interval span) {
+	s.prefer.interval = interval.choose(s.random)
+	s.usesInterval = true
 }
 
 // addLatency delays all links for the whole phase, if it can, and returns the delay or 1 ms. Without latency,
@@ -139,11 +170,16 @@ func (s *schedule) addLatency(delays span) time.Duration {
 
 // length returns the mean length of a word's faults.
 func (s *schedule) length(f fault) time.Duration {
-	lengths := []option[span]{{instant, 1}, {outage, 9}, {span{outage.high, 4 * time.Second}, 1}} // the last for long timeouts
-	if f.restarts() {
-		lengths[0].weight = 12
+	instantWeight := 1
+	if f.restarts() { // which costs a node its memory, however short it is
+		instantWeight = 12
 	}
-	return choose(s.random, lengths).choose(s.random)
+	lengths := choose(s.random, []option[span]{
+		{value: instant, weight: instantWeight},
+		{value: outage, weight: 9},
+		{value: longOutage, weight: 1},
+	})
+	return lengths.choose(s.random)
 }
 
 // gap returns the mean time between a word's faults, given the number of words. It leaves the
@@ -153,15 +189,21 @@ func (s *schedule) gap(f fault, length time.Duration, words int) time.Duration {
 	switch {
 	case f.hitsQuorum():
 		rest = span{500 * ms, 1500 * ms}
-	case strings.HasPrefix(f.Shape, "link"): // several cuts at once make arbitrary topologies
+	case f.hitsOneLink(): // several cuts at once make arbitrary topologies
 		return s.limited(span{length / 3, length}.choose(s.random))
 	}
-	return s.limited(rounded((length + rest.choose(s.random)) * time.Duration(3+words) / 4))
+	alone := length + rest.choose(s.random)
+	quarters := time.Duration(4 + words - 1) // Each further word lengthens the gap by a quarter.
+	return s.limited(rounded(alone * quarters / 4))
 }
 
-// limited raises a gap so that a word has at most about 500 faults.
+// limited raises a gap so that a word's faults do not take most of the trial's CPU time.
 func (s *schedule) limited(gap time.Duration) time.Duration {
-	return max(gap, 20*ms, rounded(s.duration/500))
+	const (
+		shortestGap = 20 * ms
+		mostFaults  = 500
+	)
+	return max(gap, shortestGap, rounded(s.duration/mostFaults))
 }
 
 // choose returns a word of the group that suits the cluster's size, if there is one.
@@ -173,9 +215,14 @@ func (s *schedule) choose(g group) fault {
 	return f
 }
 
-// oneOf returns one of the faults that can be injected, if there is one.
+// oneOf returns one of the faults that can be injected, if there is one. One that is listed twice is twice as likely.
 func (s *schedule) oneOf(wanted ...fault) fault {
-	return choose(s.random, xslices.FilterMap(wanted, func(f fault) (option[fault], bool) {
-		return option[fault]{f, 1}, s.vocabulary.has(s.nodes, func(known fault) bool { return known.Family == f.Family && known.Shape == f.Shape })
-	}))
+	var options []option[fault]
+	for _, f := range wanted {
+		inAnyMode := func(known fault) bool { return known.Family == f.Family && known.Shape == f.Shape }
+		if s.vocabulary.has(s.nodes, inAnyMode) {
+			options = append(options, option[fault]{value: f, weight: 1})
+		}
+	}
+	return choose(s.random, options)
 }

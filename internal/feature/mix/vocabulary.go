@@ -43,12 +43,16 @@ type word struct {
 	nodes int
 }
 
+// suits reports whether the word can be injected into a cluster of a size, which is 0 if it is unknown.
+func (w word) suits(nodes int) bool { return nodes == 0 || w.nodes <= nodes }
+
 // wordsFor returns what the table of families lists for some purposes.
 func wordsFor(purposes ...family.Purpose) (words []option[fault]) {
 	for _, purpose := range purposes {
 		for _, row := range family.All {
 			for _, variant := range row.Hunts[purpose] {
-				words = append(words, option[fault]{newFault(row.Name, variant.Shape).in(variant.Mode), variant.Weight})
+				f := newFault(row.Name, variant.Shape).in(variant.Mode)
+				words = append(words, option[fault]{value: f, weight: variant.Weight})
 			}
 		}
 	}
@@ -62,61 +66,96 @@ func triggeredWords() []option[fault] {
 	return slices.Concat(slices.DeleteFunc(slices.Clone(all), ends), xslices.Filter(all, ends))
 }
 
-// customFamilyWeight is that of each custom family among the outages, and half of it among the triggered faults.
-const customFamilyWeight = 20
+// customWords returns a word for each custom family that need not be named.
+func customWords(custom []nemesis.Family, shape string, weight int) []option[fault] {
+	return xslices.FilterMap(custom, func(f nemesis.Family) (option[fault], bool) {
+		return option[fault]{value: newFault(f.Name, shape), weight: weight}, !f.ByName
+	})
+}
+
+// routineWords returns the words for maintenance, without the families that custom ones replace.
+func routineWords(custom []nemesis.Family) []option[fault] {
+	return slices.DeleteFunc(wordsFor(family.Routine), func(w option[fault]) bool {
+		return slices.ContainsFunc(custom, func(f nemesis.Family) bool { return f.Name == w.value.Family })
+	})
+}
 
 // newVocabulary returns the words that the world and the target support. A size of zero means that
 // the size of the cluster varies or is unknown.
 func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
-	world := &cachedWorld{World: trialWorld{c.Trial.World, c}, answers: map[cluster.Fault]error{}}
-	sizes := []int{size}
-	if size == 0 {
-		sizes = []int{1, 3, 4, 5}
-	}
-	supported := func(texts []option[fault], line string) (words []option[word]) {
-		for _, text := range texts {
-			faults, err := nemesis.Parse(faulttext.OnLine(line).After(text.value.String()), 0, c.Families...)
-			if err != nil {
-				continue // a custom family need not have the writer variant
-			}
-			i := slices.IndexFunc(sizes, func(n int) bool { return faults.Possible(ctx, world, cluster.Names(n), nil) == nil })
-			if i >= 0 {
-				words = append(words, option[word]{word{text.value, sizes[i]}, text.weight})
-			}
-		}
-		return words
-	}
-	down, afterLine, routine := wordsFor(family.Outage), triggeredWords(), wordsFor(family.Routine)
-	for _, custom := range c.Families {
-		routine = slices.DeleteFunc(routine, func(w option[fault]) bool { return w.value.Family == custom.Name })
-		if !custom.ByName {
-			down = append(down, option[fault]{newFault(custom.Name, anyShape), customFamilyWeight})
-			afterLine = append(afterLine, option[fault]{newFault(custom.Name, faulttext.Writer), customFamilyWeight / 2})
-		}
-	}
-	v := vocabulary{
-		outages: supported(down, ""), degraders: supported(wordsFor(family.Degradation, family.ClientDegradation), ""), clocks: supported(wordsFor(family.WrongClock), ""), members: supported(wordsFor(family.MemberChange), ""),
-		triggered: supported(afterLine, "."), maintenance: supported(routine, ""), upgrades: supported(wordsFor(family.VersionChange), ""),
-		holds: supported(wordsFor(family.Hold), ""), noFaults: {{}},
-	}
-	v[operations] = xslices.Filter(v[maintenance], func(w option[word]) bool { return !w.value.row().Graceful })
+	const (
+		customWeight  = 20 // about that of all variants of a built-in family
+		livenessNodes = 2  // A check needs a node to leave out.
+	)
+	target := c.Trial.Target
 	_, virtual := c.Trial.World.(cluster.Virtual)
+	filter := newWordFilter(c, size)
+	supported := func(words ...[]option[fault]) []option[word] {
+		return filter.supported(ctx, slices.Concat(words...), faulttext.Trigger{})
+	}
+	afterLine := slices.Concat(triggeredWords(), customWords(c.Families, faulttext.Writer, customWeight/2))
+	v := vocabulary{
+		outages:     supported(wordsFor(family.Outage), customWords(c.Families, anyShape, customWeight)),
+		degraders:   supported(wordsFor(family.Degradation, family.ClientDegradation)),
+		clocks:      supported(wordsFor(family.WrongClock)),
+		members:     supported(wordsFor(family.MemberChange)),
+		triggered:   filter.supported(ctx, afterLine, faulttext.OnLine(".")),
+		maintenance: supported(routineWords(c.Families)),
+		upgrades:    supported(wordsFor(family.VersionChange)),
+		holds:       supported(wordsFor(family.Hold)),
+		noFaults:    {{}},
+	}
+	v[operations] = xslices.Filter(v[maintenance], func(w option[word]) bool { return !w.value.isGraceful() })
 	if virtual {
-		v[members] = append(v[members], supported(wordsFor(family.SimulatedMemberChange), "")...)
+		v[members] = append(v[members], supported(wordsFor(family.SimulatedMemberChange))...)
 	}
-	if !virtual || programs.Unmodified(c.Trial.Target) { // a Program.Run gets them only by name
-		v[diskErrors] = supported(wordsFor(family.DiskError), "")
+	if !virtual || programs.Unmodified(target) { // a Program.Run gets them only by name
+		v[diskErrors] = supported(wordsFor(family.DiskError))
 	}
-	if len(c.Trial.Target.Moments) > 0 {
+	if len(target.Moments) > 0 {
 		v[namedSteps] = v[triggered]
 	}
-	if programs.Groups(c.Trial.Target) != 1 { // The nemesis gives each role its turn.
-		v[betweenRoles] = supported(wordsFor(family.BetweenRoles), "")
+	if programs.Groups(target) != 1 { // The nemesis gives each role its turn.
+		v[betweenRoles] = supported(wordsFor(family.BetweenRoles))
 	}
-	if promisesService(c.Trial.Target.Claim) {
-		v[liveness] = []option[word]{{word{livenessCheck, 2}, 1}}
+	if promisesService(target.Claim) {
+		v[liveness] = only(word{fault: livenessCheck, nodes: livenessNodes})
 	}
 	return v
+}
+
+// A wordFilter finds out which faults a hunt can inject.
+type wordFilter struct {
+	world  cluster.World
+	custom []nemesis.Family
+	sizes  []int // of the cluster, in ascending order
+}
+
+func newWordFilter(c Config, size int) wordFilter {
+	sizes := []int{size}
+	if size == 0 {
+		sizes = []int{singleNode.value}
+		for _, usual := range clusterSizes {
+			sizes = append(sizes, usual.value)
+		}
+	}
+	world := &cachedWorld{World: trialWorld{c.Trial.World, c}, answers: map[cluster.Fault]error{}}
+	return wordFilter{world: world, custom: c.Families, sizes: sizes}
+}
+
+// supported returns the faults that can be injected with a trigger, each with the smallest size that allows it.
+func (w wordFilter) supported(ctx context.Context, wanted []option[fault], trigger faulttext.Trigger) (words []option[word]) {
+	for _, f := range wanted {
+		parsed, err := nemesis.Parse(trigger.After(f.value.String()), 0, w.custom...)
+		if err != nil {
+			continue // a custom family need not have the writer variant
+		}
+		i := slices.IndexFunc(w.sizes, func(n int) bool { return parsed.Possible(ctx, w.world, cluster.Names(n), nil) == nil })
+		if i >= 0 {
+			words = append(words, option[word]{value: word{fault: f.value, nodes: w.sizes[i]}, weight: f.weight})
+		}
+	}
+	return words
 }
 
 // without removes the words of some families.
@@ -134,17 +173,22 @@ func promisesService(claim history.Claim) bool {
 
 // forSize returns the words of a group that suit a cluster of the given size, which is 0 if it is unknown.
 func (v vocabulary) forSize(g group, nodes int) []option[word] {
-	return xslices.Filter(v[g], func(w option[word]) bool { return nodes == 0 || w.value.nodes <= nodes })
+	return xslices.Filter(v[g], func(w option[word]) bool { return w.value.suits(nodes) })
 }
 
 // has reports whether a word that suits the size passes the test.
 func (v vocabulary) has(nodes int, test func(fault) bool) bool {
 	for _, words := range v {
-		if slices.ContainsFunc(words, func(w option[word]) bool { return (nodes == 0 || w.value.nodes <= nodes) && test(w.value.fault) }) {
+		if slices.ContainsFunc(words, func(w option[word]) bool { return w.value.suits(nodes) && test(w.value.fault) }) {
 			return true
 		}
 	}
 	return false
+}
+
+// contains reports whether the fault is a word that suits the size.
+func (v vocabulary) contains(nodes int, f fault) bool {
+	return v.has(nodes, func(known fault) bool { return known == f })
 }
 
 // A trialWorld supports the faults that the hunt's trials can inject, which depend on the target
