@@ -10,8 +10,10 @@ import (
 const (
 	// timeToRecover is added to a bound on convergence, which only counts once every node answers again.
 	timeToRecover = time.Second
-	// Ordinary seeds read updates that are older than shortStaleness. No seed waits for more than maxStaleness.
-	shortStaleness, maxStaleness = 2 * time.Second, time.Minute
+	// shortStaleness is a bound that ordinary seeds can break, because they read updates that are older.
+	shortStaleness = 2 * time.Second
+	// maxStaleness is the longest bound that a seed waits for.
+	maxStaleness = time.Minute
 )
 
 // recovery returns a recovery phase that is long enough to check a claim of convergence.
@@ -33,7 +35,8 @@ func (m *Mix) bound(need guarantee.Needs) (longest time.Duration) {
 // longStaleness returns the claim's staleness bound or lease if some seeds must last longer for it, and otherwise 0.
 func (m *Mix) longStaleness() time.Duration {
 	bound := m.bound(guarantee.OldUpdates | guarantee.LongHolds)
-	if bound <= shortStaleness || bound > maxStaleness || m.fixed.Recovery+m.fixed.Duration != 0 {
+	fixedLength := m.fixed.Recovery+m.fixed.Duration != 0
+	if bound <= shortStaleness || bound > maxStaleness || fixedLength {
 		return 0
 	}
 	return bound
@@ -42,7 +45,9 @@ func (m *Mix) longStaleness() time.Duration {
 // outlastStaleness lengthens a quarter of the seeds, so that their final reads can break a long staleness bound.
 func (m *Mix) outlastStaleness(d *draw, p *plan) {
 	const rate = 60 // the trial is long, and any one read can break the bound
-	if bound := m.longStaleness(); bound > 0 && deal(d, "staleness bound", []option[bool]{{true, 1}, {false, 3}}) {
-		p.Recovery, p.Rate = max(p.Recovery, bound), cmp.Or(m.fixed.Rate, min(p.Rate, rate), rate)
+	share := []option[bool]{{value: true, weight: 1}, {value: false, weight: 3}}
+	if bound := m.longStaleness(); bound > 0 && deal(d, "staleness bound", share) {
+		p.Recovery = max(p.Recovery, bound)
+		p.Rate = cmp.Or(m.fixed.Rate, min(p.Rate, rate), rate)
 	}
 }

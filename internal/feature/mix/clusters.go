@@ -10,25 +10,24 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
-	"github.com/rashomon-io/rashomon/nemesis"
 )
 
 // clusterSizes begins with the smallest replicated cluster.
-var clusterSizes = []option[int]{{3, 28}, {4, 4}, {5, 13}}
+var clusterSizes = []option[int]{{value: 3, weight: 28}, {value: 4, weight: 4}, {value: 5, weight: 13}}
+
+// largeSizes are for faults that need more nodes than that.
+var largeSizes = []option[int]{{value: 6, weight: 2}, {value: 7, weight: 1}}
 
 // singleNode has no replica to hide what it loses, and many systems take a shortcut when they need no quorum.
-var singleNode = option[int]{1, 3}
+var singleNode = option[int]{value: 1, weight: 3}
 
 // possibleSizes returns the cluster sizes with which the user's faults, if any, can be injected.
 func possibleSizes(ctx context.Context, c Config, expression string) []option[int] {
-	faults := c.Trial.Nemesis
-	if c.Fixed.Nemesis != "" || !c.KeepTrial || faults == nil {
-		var err error
-		if faults, err = nemesis.Parse(expression, 0, c.Families...); err != nil {
-			return clusterSizes
-		}
+	faults, err := c.nemesis(expression)
+	if err != nil {
+		return clusterSizes
 	}
-	for _, sizes := range [][]option[int]{clusterSizes, {{6, 2}, {7, 1}}} {
+	for _, sizes := range [][]option[int]{clusterSizes, largeSizes} {
 		sizes = xslices.Filter(sizes, func(size option[int]) bool {
 			return faults.Possible(ctx, trialWorld{c.Trial.World, c}, cluster.Names(size.value), nil) == nil
 		})
@@ -51,15 +50,22 @@ func (m *Mix) fewestNodes() int {
 // only if several thresholds are low, which independent choices seldom achieve, so some seeds give every setting its
 // first value after the default.
 func (m *Mix) drawSettings(d *draw) map[string]string {
-	ways := []option[string]{{"independent", 11}, {"default", 3}, {"demanding", 6}}
-	way, settings := deal(d, "settings", ways), map[string]string{}
+	const independent, defaults, demanding = "independent", "default", "demanding"
+	way := deal(d, "settings", []option[string]{
+		{value: independent, weight: 11},
+		{value: defaults, weight: 3},
+		{value: demanding, weight: 6},
+	})
+	settings := map[string]string{}
 	for _, setting := range m.target.Settings {
-		if len(setting.Values) < 2 || way == "default" {
+		if len(setting.Values) < 2 || way == defaults {
 			continue
 		}
-		if i := d.random.IntN(len(setting.Values)); way == "demanding" {
-			settings[setting.Name] = setting.Values[1]
-		} else if i > 0 {
+		i := d.random.IntN(len(setting.Values))
+		if way == demanding {
+			i = 1
+		}
+		if i > 0 { // The first value is the default.
 			settings[setting.Name] = setting.Values[i]
 		}
 	}
@@ -69,15 +75,16 @@ func (m *Mix) drawSettings(d *draw) map[string]string {
 // An oldCluster is a way to age a cluster. Aging costs as much as several or many trials, so it waits until the hunt has
 // run about as many.
 type oldCluster struct {
-	firstIndex        uint64
-	writes, valueSize int // no writes means until the coverage stops growing
+	firstIndex uint64 // of the seeds that may use it
+	writes     int    // 0 means until the coverage stops growing
+	valueSize  int
 }
 
 var oldClusters = []option[oldCluster]{
-	{oldCluster{}, 16}, // a new one
-	{oldCluster{firstIndex: 8, writes: 12_000}, 8},
-	{oldCluster{firstIndex: 192}, 2},
-	{oldCluster{firstIndex: 256, valueSize: agedValueSize}, 2},
+	{weight: 16, value: oldCluster{}}, // a new one
+	{weight: 8, value: oldCluster{firstIndex: 8, writes: 12_000}},
+	{weight: 2, value: oldCluster{firstIndex: 192}},
+	{weight: 2, value: oldCluster{firstIndex: 256, valueSize: agedValueSize}},
 }
 
 // agedValueSize is large enough to reach thresholds in bytes long before those in entries.
@@ -89,13 +96,17 @@ func (m *Mix) drawAge(d *draw) (t spec.Trial, ahead int) {
 	if m.ages == nil || slices.Contains(d.avoided, identity.Restart) {
 		return m.fixed, 0
 	}
-	old := deal(d, "age", xslices.Filter(oldClusters, func(o option[oldCluster]) bool { return o.value.firstIndex <= d.index }))
+	isDue := func(o option[oldCluster]) bool { return o.value.firstIndex <= d.index }
+	old := deal(d, "age", xslices.Filter(oldClusters, isDue))
+	if old == (oldCluster{}) {
+		return m.fixed, 0
+	}
 	t = m.fixed.Or(spec.Trial{Nodes: m.fewestNodes(), ValueSize: old.valueSize})
 	if old.valueSize > 0 {
 		t.Workload = m.agingWorkload()
-	}
-	if old == (oldCluster{}) || old.valueSize > 0 && !m.stores(t.Workload, old.valueSize) {
-		return m.fixed, 0
+		if !m.stores(t.Workload, old.valueSize) {
+			return m.fixed, 0
+		}
 	}
 	starts, err := m.ages(t, old.writes)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 const usualDeletes = 25
 
 // deleteShares are percentages of the updates. Some seeds have none, because a delete can hide a lost write.
-var deleteShares = []option[int]{{usualDeletes, 5}, {10, 3}, {0, 3}}
+var deleteShares = []option[int]{{value: usualDeletes, weight: 5}, {value: 10, weight: 3}, {value: 0, weight: 3}}
 
 // deletesOnRequest reports whether the client has any method that deletes in the workload, or needs a cluster to say.
 func deletesOnRequest(ctx context.Context, target harness.Target, workload harness.Workload) bool {
@@ -28,9 +28,12 @@ func deletesOnRequest(ctx context.Context, target harness.Target, workload harne
 // deletingWorkloads returns the hunt's workloads in which the client can delete or needs a cluster to say, unless the
 // user has fixed their mix.
 func (m *Mix) deletingWorkloads(ctx context.Context, c Config) (deleting []option[string]) {
-	if m.fixed.Deletes < 0 || c.Fixed.Engine == checker.Zones || c.Trial.Options.Engine == checker.Zones || c.KeepTrial && hasOwnMix(c.Trial.Workload) {
+	checksByZones := c.Fixed.Engine == checker.Zones || c.Trial.Options.Engine == checker.Zones // which cannot check deletes
+	keepsOwnMix := c.KeepTrial && hasOwnMix(c.Trial.Workload)
+	if m.fixed.Deletes < 0 || checksByZones || keepsOwnMix {
 		return nil
 	}
+	requested := max(m.fixed.Deletes, c.Trial.Deletes) > 0
 	for _, workload := range workloads.All() {
 		weight := placeOf(workload.Name()).Deletes
 		if weight == 0 || !m.serves(workload.Name()) {
@@ -38,7 +41,7 @@ func (m *Mix) deletingWorkloads(ctx context.Context, c Config) (deleting []optio
 		}
 		lack, _ := catalog.CanDelete(ctx, m.target, workload)
 		inherited := errors.Is(lack, catalog.ErrInherited)
-		if lack == nil || inherited && max(m.fixed.Deletes, c.Trial.Deletes) > 0 {
+		if lack == nil || (inherited && requested) {
 			deleting = append(deleting, option[string]{workload.Name(), weight})
 		} else if inherited {
 			m.ignoresDeletes = true

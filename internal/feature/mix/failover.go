@@ -21,41 +21,60 @@ type failoverTrial struct {
 // measureFailover removes one leader after another. The trial has no interval, so each fault lasts until the next
 // leader serves.
 func (m *Mix) measureFailover(seed uint64) (f failoverTrial) {
-	f.Trial = m.fixed.Or(spec.Trial{Nodes: m.fewestNodes(), Rate: 40, Warmup: warmup, Recovery: m.recovery()})
-	candidates := xslices.Filter(faults{partition("leader"), pause("leader"), kill("leader"), powerLoss("leader")}, func(wanted fault) bool {
-		return m.faults.has(f.Nodes, func(known fault) bool { return known == wanted })
-	})
-	if m.run == nil || len(candidates) == 0 || f.Nodes == 1 || !m.knowsLeader() || m.target.NoFailover {
+	const rate = 40 // enough to see when service resumes
+	f.Trial = m.fixed.Or(spec.Trial{Nodes: m.fewestNodes(), Rate: rate, Warmup: warmup, Recovery: m.recovery()})
+	removals := faults{partition("leader"), pause("leader"), kill("leader"), powerLoss("leader")}
+	candidates := xslices.Filter(removals, func(wanted fault) bool { return m.faults.contains(f.Nodes, wanted) })
+	failsOver := f.Nodes != 1 && m.knowsLeader() && !m.target.NoFailover
+	if m.run == nil || len(candidates) == 0 || !failsOver {
 		return f
 	}
 	if len(m.workloads) > 0 {
 		f.Workload = m.workloads[0].value
 	}
 	f.faults = candidates[:1]
-	f.Nemesis, f.Seed = f.faults.String(), seed
+	f.Nemesis = f.faults.String()
+	f.Seed = seed
 	result, err := m.run(m.withoutKept(f.Trial))
 	if err != nil {
 		m.replaced[pacedSeeds].Store(&err)
 	}
-	took := xslices.FilterMap(result.Statistics.LeaderChanges, func(c statistics.LeaderChange) (time.Duration, bool) { return c.Took, c.Took > 0 })
-	slices.Sort(took)
-	if len(took) > 0 {
-		f.median = took[len(took)/2]
-	}
+	f.median = medianFailover(result.Statistics.LeaderChanges)
 	f.matters = result.AsClaimed == checker.NotAsClaimed || result.NoFailover.What != ""
 	return f
+}
+
+// medianFailover returns the median time of the changes that were seen, or 0.
+func medianFailover(changes []statistics.LeaderChange) time.Duration {
+	took := xslices.FilterMap(changes, func(c statistics.LeaderChange) (time.Duration, bool) { return c.Took, c.Took > 0 })
+	if len(took) == 0 {
+		return 0
+	}
+	slices.Sort(took)
+	return took[len(took)/2]
 }
 
 func (m *Mix) knowsLeader() bool {
 	return m.target.Leader != nil || m.target.Leaderships != nil || m.target.Elected != nil
 }
 
+var (
+	// blindTempos are for a system whose failover time is unknown.
+	blindTempos = []option[float64]{{value: 1, weight: 4}, {value: 2, weight: 3}, {value: 4, weight: 4}, {value: 12, weight: 2}}
+	// relativeTempos vary the one that suits a measured failover time.
+	relativeTempos = []option[float64]{{value: 1, weight: 6}, {value: 0.6, weight: 2}, {value: 1.7, weight: 2}}
+)
+
 // drawTempo returns the factor by which a seed stretches its schedule. An unmodified server usually has its production
 // timeouts, of one to ten seconds, and would not notice most faults of the schedule's own lengths.
 func drawTempo(d *draw, failover time.Duration) float64 {
-	const least, most, usualFailover = 0.5, 40, 330 * ms // with election timeouts of 250 to 500 ms
+	const (
+		least, most   = 0.5, 40
+		usualFailover = 330 * ms // with election timeouts of 250 to 500 ms
+	)
 	if failover == 0 {
-		return deal(d, "tempo", []option[float64]{{1, 4}, {2, 3}, {4, 4}, {12, 2}})
+		return deal(d, "tempo", blindTempos)
 	}
-	return min(max(float64(failover)/float64(usualFailover)*deal(d, "tempo", []option[float64]{{1, 6}, {0.6, 2}, {1.7, 2}}), least), most)
+	suitable := float64(failover) / float64(usualFailover)
+	return clamp(suitable*deal(d, "tempo", relativeTempos), least, most)
 }

@@ -16,7 +16,7 @@ func (m *Mix) drawLossBound(d *draw) (p plan, ok bool) {
 	const rate = 60 // the trial is long, and any one update can break the bound
 	words, opening := m.lossBoundFaults()
 	bounded := m.boundedWorkloads()
-	if opening == 0 || !deal(d, "loss bound", []option[bool]{{false, 3}, {true, 1}}) {
+	if opening == 0 || !deal(d, "loss bound", aQuarterOfSeeds) {
 		return plan{}, false
 	}
 	p.faults = words
@@ -34,25 +34,16 @@ func (m *Mix) drawLossBound(d *draw) (p plan, ok bool) {
 
 // boundedWorkloads returns the hunt's workloads whose claim has such a bound.
 func (m *Mix) boundedWorkloads() []string {
-	return xslices.Filter(m.possibleWorkloads(), func(name string) bool { return m.policy(name).Needs(guarantee.FaultsApart | guarantee.Leaders) })
+	return xslices.Filter(m.possibleWorkloads(), func(name string) bool {
+		return m.policy(name).Needs(guarantee.FaultsApart | guarantee.Leaders)
+	})
 }
 
 // lossBoundFaults returns the faults of such a trial, and the time that they add to it. That is zero if the
 // claim has no bound, or if the user's timing leaves no room.
 func (m *Mix) lossBoundFaults() (words faults, opening time.Duration) {
-	if m.faults == nil {
-		words = slices.Clone(m.request.words)
-	}
-	atLeader := faults{partition("leader"), kill("leader"), powerLoss("leader")}
-	if m.needs(guarantee.Leaders) {
-		atLeader = slices.Insert(atLeader, 1, pause("leader"))
-	}
-	for _, wanted := range atLeader {
-		if !slices.ContainsFunc(words, fault.restarts) && m.faults.has(m.fixed.Nodes, func(known fault) bool { return known == wanted }) {
-			words.add(wanted)
-		}
-	}
-	if len(words) == 0 || m.fixed.Interval != 0 || len(m.fixed.Waits) > 0 {
+	words = m.leaderRemovals()
+	if len(words) == 0 || hasFixedTiming(m.fixed) {
 		return nil, 0
 	}
 	words = append(words, m.request.modifiers...)
@@ -69,4 +60,22 @@ func (m *Mix) lossBoundFaults() (words faults, opening time.Duration) {
 		return nil, 0
 	}
 	return words, opening
+}
+
+// leaderRemovals returns the user's own words if seeds keep those. Otherwise it returns the ways to cut off, pause and
+// restart the leader that the hunt allows, with only one kind of restart.
+func (m *Mix) leaderRemovals() (words faults) {
+	if !m.ChoosesVictims() {
+		return slices.Clone(m.request.words)
+	}
+	wanted := faults{partition("leader")}
+	if m.needs(guarantee.Leaders) {
+		wanted = append(wanted, pause("leader"))
+	}
+	for _, f := range append(wanted, kill("leader"), powerLoss("leader")) {
+		if !words.has(fault.restarts) && m.faults.contains(m.fixed.Nodes, f) {
+			words.add(f)
+		}
+	}
+	return words
 }

@@ -46,11 +46,18 @@ func WithSupportedWorkload(t spec.Trial, resolve func(spec.Trial) (harness.Trial
 
 // NewConfig returns the configuration of a hunt that may use all workloads and faults of the catalog.
 func NewConfig(catalog spec.Catalog, fixed spec.Trial, example harness.Trial, repeats bool) Config {
-	c := Config{Trial: example, Fixed: fixed, Workloads: workloads.All(), Families: catalog.FamiliesOf(example.Target), Repeats: repeats}
+	c := Config{
+		Trial:     example,
+		Fixed:     fixed,
+		Workloads: workloads.All(),
+		Families:  catalog.FamiliesOf(example.Target),
+		Repeats:   repeats,
+	}
 	if catalog.Workloads != nil {
 		c.Workloads = slices.Concat(c.Workloads, catalog.Workloads())
 	}
-	if fixed.Workload == "" && fixed.Target != "" && catalog.Target != nil { // The example has only its own workload's claim.
+	// The example has only its own workload's claim.
+	if fixed.Workload == "" && fixed.Target != "" && catalog.Target != nil {
 		if target, err := catalog.Target(fixed.Target); err == nil && len(policy.All(target.Claim)) > 1 {
 			c.Trial.Target.Claim = target.Claim
 		}

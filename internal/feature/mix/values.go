@@ -21,7 +21,13 @@ const mostValueBytes = 16 << 20 // in the values of all operations of a seed
 
 // A record that holds an integer seldom spans two sectors, pages or blocks. With the largest size, a few hundred writes
 // pass the thresholds in bytes at which servers rotate and compact files.
-var valueSizes = []option[int]{{0, 28}, {1 << 10, 6}, {8 << 10, 4}, {agedValueSize, 2}, {128 << 10, 3}}
+var valueSizes = []option[int]{
+	{value: 0, weight: 28}, // integers
+	{value: 1 << 10, weight: 6},
+	{value: 8 << 10, weight: 4},
+	{value: agedValueSize, weight: 2},
+	{value: 128 << 10, weight: 3},
+}
 
 // A valueSupport finds out which values a system can store. That its client can send payloads proves little: a
 // target file does not say whether the server expects integers, or limits their length.
@@ -38,7 +44,8 @@ type sizedWorkload struct {
 
 // newValueSupport returns nil if no seed may choose a value size.
 func newValueSupport(ctx context.Context, c Config, fixed spec.Trial) *valueSupport {
-	if c.Run == nil || fixed.ValueSize != 0 || c.Trial.ValueSize != 0 || fixed.Age != 0 {
+	fixedSize := fixed.ValueSize != 0 || c.Trial.ValueSize != 0
+	if c.Run == nil || fixedSize || fixed.Age != 0 {
 		return nil
 	}
 	v := &valueSupport{sendable: map[string]bool{}}
@@ -52,10 +59,14 @@ func newValueSupport(ctx context.Context, c Config, fixed spec.Trial) *valueSupp
 // stores reports whether the workload can use values of that size. It runs a short trial the first time.
 func (m *Mix) stores(workload string, size int) bool {
 	v := m.values
-	if v == nil || !v.sendable[workload] || size > harness.MinValueSize && !m.stores(workload, harness.MinValueSize) {
+	if v == nil || !v.sendable[workload] {
 		return false
 	}
-	check, _ := v.checks.LoadOrStore(sizedWorkload{workload, size}, sync.OnceValue(func() error { return m.tryValues(workload, size) }))
+	if size > harness.MinValueSize && !m.stores(workload, harness.MinValueSize) {
+		return false
+	}
+	try := sync.OnceValue(func() error { return m.tryValues(workload, size) })
+	check, _ := v.checks.LoadOrStore(sizedWorkload{workload, size}, try)
 	err := check.(func() error)()
 	if err != nil {
 		m.replaced[largeValueSeeds].CompareAndSwap(nil, &err)
@@ -67,10 +78,7 @@ func (m *Mix) stores(workload string, size int) bool {
 // expects integers, unless it occurs with those too. One with larger payloads is a bug, which the seeds that use them
 // will report.
 func (m *Mix) tryValues(workload string, size int) error {
-	t := m.fixed
-	t.Workload, t.ValueSize, t.Nodes, t.Seed = workload, size, cmp.Or(t.Nodes, m.fewestNodes()), 1
-	t.Nemesis, t.Interval, t.Waits, t.Operations = faulttext.None, 0, nil, 0
-	t.Rate, t.Warmup, t.Duration, t.Recovery = 30, warmup, time.Second, m.recovery()
+	t := m.valuesTrial(workload, size)
 	result, err := m.run(t)
 	switch {
 	case err != nil:
@@ -84,23 +92,55 @@ func (m *Mix) tryValues(workload string, size int) error {
 	return fmt.Errorf("%s with --value-size %d: %w", workload, size, err)
 }
 
+// valuesTrial returns a short trial without faults.
+func (m *Mix) valuesTrial(workload string, size int) spec.Trial {
+	const rate = 30 // enough to read back some values
+	t := m.fixed
+	t.Seed = 1
+	t.Workload = workload
+	t.ValueSize = size
+	t.Nodes = cmp.Or(t.Nodes, m.fewestNodes())
+	t.Nemesis = faulttext.None
+	t.Interval, t.Waits = 0, nil
+	t.Operations = 0
+	t.Rate = rate
+	t.Warmup = warmup
+	t.Duration = time.Second
+	t.Recovery = m.recovery()
+	return t
+}
+
 // failsWithIntegers reports whether a trial shows all the anomalies of its result without payloads too. A bug that
 // needs no faults must not keep the hunt from trying large values.
 func (m *Mix) failsWithIntegers(t spec.Trial, result checker.Result) bool {
 	t.ValueSize = 0
 	plain, err := m.run(t)
-	return err == nil && plain.AsClaimed == checker.NotAsClaimed && !slices.ContainsFunc(result.Violations, func(a anomaly.Violation) bool {
-		return !slices.ContainsFunc(plain.Violations, func(b anomaly.Violation) bool { return a.Anomaly == b.Anomaly })
-	})
+	if err != nil || plain.AsClaimed != checker.NotAsClaimed {
+		return false
+	}
+	for _, v := range result.Violations {
+		if !slices.ContainsFunc(plain.Violations, func(other anomaly.Violation) bool { return other.Anomaly == v.Anomaly }) {
+			return false
+		}
+	}
+	return true
 }
 
 // drawValueSize may give a trial a value size. It lowers the rate to make room for it, unless that is fixed.
 func (m *Mix) drawValueSize(d *draw, t *spec.Trial) {
-	if m.values == nil || placeOf(t.Workload).ReadsEverything || t.Rate <= 0 || t.Age > 0 || t.ValueSize > 0 {
+	switch {
+	case m.values == nil || t.Age > 0 || t.ValueSize > 0: // The size is not the seed's to choose.
+		return
+	case placeOf(t.Workload).ReadsEverything || t.Rate <= 0: // The volume would have no bound.
 		return
 	}
 	size := deal(d, "value size", valueSizes)
-	if most := math.Ceil(mostValueBytes / float64(size) / t.Duration.Seconds()); size > 0 && m.fixed.Rate <= most && m.stores(t.Workload, size) {
-		t.ValueSize, t.Rate = size, min(t.Rate, most)
+	if size == 0 {
+		return
+	}
+	mostRate := math.Ceil(mostValueBytes / float64(size) / t.Duration.Seconds())
+	if m.fixed.Rate <= mostRate && m.stores(t.Workload, size) {
+		t.ValueSize = size
+		t.Rate = min(t.Rate, mostRate)
 	}
 }

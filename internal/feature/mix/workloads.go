@@ -31,7 +31,7 @@ func servedWorkloads(ctx context.Context, c Config) (served []option[string]) {
 		}
 	}
 	if len(served) == 0 && len(c.Workloads) > 0 && c.Trial.Workload != nil {
-		return []option[string]{{c.Trial.Workload.Name(), 1}} // a client may need a cluster to say what it supports
+		return only(c.Trial.Workload.Name()) // a client may need a cluster to say what it supports
 	}
 	return served
 }
@@ -53,7 +53,8 @@ func (c Config) canRun(ctx context.Context, workload harness.Workload) bool {
 
 // serves reports whether seeds may run the workload.
 func (m *Mix) serves(name string) bool {
-	return name != "" && m.fixed.Workload == name || slices.ContainsFunc(m.workloads, func(w option[string]) bool { return w.value == name })
+	isFixed := name != "" && name == m.fixed.Workload
+	return isFixed || slices.Contains(m.Workloads(), name)
 }
 
 // Workloads returns the names of the workloads that seeds choose from. There are none if the workload is fixed.
