@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
@@ -84,9 +85,13 @@ type client struct {
 
 // Serves implements workloads.AnyClient.
 func (c *client) Serves(workload string) error {
-	if served := c.programs.workloads; len(served) > 0 && !slices.Contains(served, workload) {
+	served := c.programs.workloads
+	if len(served) > 0 && !slices.Contains(served, workload) {
 		return fmt.Errorf("the target file does not list %s under workloads (it lists %s)", workload, strings.Join(served, ", "))
-	} else if c.isKV = workloadtable.Of(workload).OptIn; c.isKV && len(served) == 0 {
+	}
+	row := workloadtable.Of(workload)
+	c.isKV = row.Model.Has(kv.Get)
+	if row.OptIn && len(served) == 0 {
 		return fmt.Errorf("the target file does not list %s under workloads, which a client program needs for it", workload)
 	}
 	return nil
