@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/attach"
 	"github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
@@ -39,7 +40,7 @@ func ServedRows(t *testing.T) [][]string {
 func TestCatalogDescribesWorkloadsAndAnomalies(t *testing.T) {
 	for _, workload := range workloads.All() {
 		if w := catalog.WorkloadOf(workload.Name()); w.Description == "" || w.Detects == "" {
-			t.Errorf("workload %s has no description in internal/feature/catalog/workloads.go", w.Name)
+			t.Errorf("workload %s has no description in internal/record/workloadtable", w.Name)
 		}
 	}
 	var groups []string
@@ -75,8 +76,9 @@ func TestCatalogDescribesFaults(t *testing.T) {
 	if want := len(nemesis.List()); len(words) != want {
 		t.Errorf("the catalog has %d words, want %d", len(words), want)
 	}
-	if last := faults.Families[len(faults.Families)-1].Name; last != "lostreply" {
-		t.Errorf("the last family is %s, want lostreply", last)
+	want := history.Families[len(history.Families)-1].Name
+	if last := faults.Families[len(faults.Families)-1].Name; last != want {
+		t.Errorf("the last family is %s, want %s", last, want)
 	}
 }
 
