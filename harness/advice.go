@@ -2,13 +2,11 @@ package harness
 
 import (
 	"fmt"
-
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 )
 
 // leaderOnlySetting names the way in which the user declares that only the leader serves.
-func (t *Trial) leaderOnlySetting() string {
-	if caller.ArgsOf(t).OfSystem {
+func (t *trialPlan) leaderOnlySetting() string {
+	if t.args.OfSystem {
 		return "System.LeaderOnly"
 	}
 	return "leader-only: true (Target.LeaderOnly)"
@@ -16,9 +14,9 @@ func (t *Trial) leaderOnlySetting() string {
 
 // listenAdvice returns a function that says what to do if no simulated node listens on a port, which is "" for the
 // main one. Embedded means that a node is a Program.Main.
-func (t *Trial) listenAdvice(embedded bool) func(port string) string {
+func (t *trialPlan) listenAdvice(embedded bool) func(port string) string {
 	const loopback = "if the server listens only on 127.0.0.1, make it use the whole address that it is given, or "
-	ofSystem := caller.ArgsOf(t).OfSystem
+	ofSystem := t.args.OfSystem
 	return func(port string) string {
 		switch {
 		case embedded:

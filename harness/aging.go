@@ -31,25 +31,25 @@ const (
 )
 
 // validateAge refuses an Age that cannot be applied.
-func (t *Trial) validateAge() error {
+func (t *trialPlan) validateAge() error {
 	switch most := aging.Most.Writes(t.ValueSize); {
 	case t.Age < 0 || t.Age > most:
 		return fmt.Errorf("trial: invalid age %d (want at most %d writes of this size)", t.Age, most)
-	case (t.Age > 0 || t.aging.Ages) && len(t.Target.Roles) > 0:
+	case (t.Age > 0 || t.args.Aging.Ages) && len(t.Target.Roles) > 0:
 		return errors.New("trial: a cluster with roles cannot be aged")
-	case t.Age > 0 && t.aging.Disks == "":
+	case t.Age > 0 && t.args.Aging.Disks == "":
 		return errors.New("trial: a cluster is aged in a process of its own, so an age needs the command run or hunt, or package hunt")
 	}
 	return nil
 }
 
 // linkOldDisks creates the link oldDisks if the trial has a part in aging.
-func (t *Trial) linkOldDisks() (remove func(), err error) {
-	if t.aging.Disks == "" {
+func (t *trialPlan) linkOldDisks() (remove func(), err error) {
+	if t.args.Aging.Disks == "" {
 		return func() {}, nil
 	}
 	link := filepath.Join(t.Dir, oldDisks)
-	return func() { _ = os.Remove(link) }, os.Symlink(t.aging.Disks, link)
+	return func() { _ = os.Remove(link) }, os.Symlink(t.args.Aging.Disks, link)
 }
 
 // absentNodes returns the node that misses all writes of the aging trial, if the others are a majority.

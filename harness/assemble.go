@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -20,10 +19,10 @@ import (
 
 // assemble creates the components that need the recorder, and gives each what it needs of the trial.
 func (r *run) assemble() {
-	target := &r.Target
+	t, target := r.trial, &r.trial.Target
 	r.evidence = &evidence.Collector{
-		Members: r.members, Recorder: r.recorder, Guard: r.guard, Logf: r.tell, Secrets: r.secrets,
-		Dir: r.Dir, Files: r.files, Virtual: r.isVirtual(), Shared: r.isShared(), HarmsDisks: r.harmsDisks,
+		Members: r.members, Recorder: r.recorder, Guard: r.guard, Logf: t.tell, Secrets: t.secrets,
+		Dir: t.Dir, Files: r.files, Virtual: t.isVirtual(), Shared: t.isShared(), HarmsDisks: t.harmsDisks,
 		LogFiles: target.LogFiles, IgnoreLogs: target.IgnoreLogs,
 		ReplicatedFiles: target.ReplicatedLog.Files, ReadReplicated: target.ReplicatedLog.Read, Logbook: evidence.NewLogbook(),
 	}
@@ -40,38 +39,39 @@ func (r *run) assemble() {
 	}
 	r.gated = gated{ungated{r.members}, newGate(injector)}
 
-	timeout := cmp.Or(r.Timeouts.Membership, max(defaultMembershipTimeout, startupFactor*r.startup))
+	timeout := r.waits.membership()
 	r.changer = membership.NewChanger(membership.ChangerConfig{
 		Members: r.members, Gated: r.gated, Guard: r.guard, Recorder: r.recorder,
-		Join: target.Join, Leave: target.Leave, List: target.Members, Joining: r.versions.joins, HarmsDisks: r.harmsDisks,
-		Timeout: timeout, TimeoutText: r.describeTimeout("Membership", timeout), ListTimeout: max(minLeaderTimeout, r.Timeouts.Leader),
+		Join: target.Join, Leave: target.Leave, List: target.Members, Joining: r.versions.joins, HarmsDisks: t.harmsDisks,
+		Timeout: timeout, TimeoutText: t.describeTimeout("Membership", timeout), ListTimeout: max(minLeaderTimeout, t.Timeouts.Leader),
 	})
 
 	r.prober = &probing.Prober{
-		Members: r.members, Guard: r.guard, Now: r.recorder.Now, Dir: r.files, Sampler: r.sampler, Timeout: r.recoveryTimeout,
+		Members: r.members, Guard: r.guard, Now: r.recorder.Now, Dir: r.files, Sampler: r.sampler, Timeout: r.waits.recovery,
 		AtMost: func(wait time.Duration) time.Duration {
-			return r.limits().AtMost(r.inspection.CatchUpLimit(wait), limits.ForCheck)
+			return r.waits.limits().AtMost(t.args.Inspection.CatchUpLimit(wait), limits.ForCheck)
 		},
 		List: target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Tally: r.tally, Driven: target.Drivers != nil,
 	}
-	if target.ReplicatedLog.Read != nil && !r.isShared() {
+	if target.ReplicatedLog.Read != nil && !t.isShared() {
 		r.prober.ReadLog = r.evidence.ReadLog
 	}
 }
 
 // assembleLoad creates the load and the components that follow it.
 func (r *run) assembleLoad(sessions []*clientload.Session) {
-	r.pacer = &faultPacer{trial: r.Trial, plannedQuiet: r.Quiet}
+	t := r.trial
+	r.pacer = &faultPacer{trial: t, measured: r.measured}
 	config := clientload.Config{
-		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate, Secrets: r.secrets,
-		Calibration: pacing.NewCalibration(r.Timeout, r.Rate, history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate}),
-		Workload:    r.Workload.Name(), Kinds: r.kinds, KeyPrefix: r.keyPrefix, LeaderOnly: r.Target.LeaderOnly,
-		Roles:      r.layout.Roles,
-		TCPBackoff: backoff.Applies(r.World.Name()),
+		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate, Secrets: t.secrets,
+		Calibration: pacing.NewCalibration(t.Timeout, t.Rate, history.Derived{Timeout: t.automatic.timeout, Rate: t.automatic.rate}),
+		Workload:    t.Workload.Name(), Kinds: t.kinds, KeyPrefix: t.keyPrefix, LeaderOnly: t.Target.LeaderOnly,
+		Roles:      t.layout.Roles,
+		TCPBackoff: backoff.Applies(t.World.Name()),
 		Sparing:    r.sparesOperations(),
-		Observers:  r.observerCount(), RoutesUpdates: r.heartbeat() != nil,
+		Observers:  t.observerCount(), RoutesUpdates: t.heartbeat() != nil,
 		NodeAt: func(address string) cluster.Node {
-			return nodeAt(address, r.members, r.Target.Ports, r.programs.place.Load())
+			return nodeAt(address, r.members, t.Target.Ports, r.programs.place.Load())
 		},
 		Open: func(ctx context.Context, node cluster.Node) (*clientload.Session, error) {
 			return r.clients.session(ctx, node, false)
@@ -86,20 +86,31 @@ func (r *run) assembleLoad(sessions []*clientload.Session) {
 	}
 	if r.focusesLoad() {
 		config.Focus = pacing.NewFocus()
-		r.manifest.Derived.Focused = true
+		r.measured.focused = true
 	}
-	if r.aging.Ages {
+	if t.args.Aging.Ages {
 		config.KeyPrefix = aging.KeyPrefix
 	}
 	r.load = clientload.New(config, sessions)
-	r.pacer.load = r.load
-	r.recovery = &recovery.Waiter{
-		Load: r.load, Limits: r.limits(), Timeout: r.recoveryTimeout, Ledger: r.load.Ledger,
-		Nodes: &recovery.Nodes{Load: r.load, Topology: r.layout.Topology, Ports: r.Target.Ports, Health: r.health},
-		Logs:  logsIn(r.files), Elected: r.Target.Elected, Logf: r.tell,
+	_, steps := t.Nemesis.(scenario)
+	onlySteps := steps && !t.hasClients() && t.Rate < 0
+	if t.isUnloaded() || onlySteps {
+		r.load.Describe = func() string { return "no load" }
+	} else if !t.hasClients() {
+		r.load.Describe = r.drivers.Describe
 	}
+	r.pacer.load = r.load
+	r.waits.load = r.load
+	r.course = &course{recorder: r.recorder, load: r.load, logf: t.tell, partial: t.partial}
+	health := healthChecks{roles: t.Target.Roles, roleOf: t.layout.Roles, cluster: r.members, guard: r.guard, drivers: r.drivers}
+	r.recovery = &recovery.Waiter{
+		Load: r.load, Limits: t.limits(), Timeout: r.waits.recovery, Ledger: r.load.Ledger,
+		Nodes: &recovery.Nodes{Load: r.load, Topology: t.layout.Topology, Ports: t.Target.Ports, Health: health.of},
+		Logs:  logsIn(r.files), Elected: t.Target.Elected, Logf: t.tell,
+	}
+	r.replicas = &replicaChecks{prober: r.prober, load: r.load, waiter: r.recovery, waits: r.waits, course: r.course}
 	r.pacer.recovery = r.recovery
-	if r.Timeouts.Failover == 0 {
+	if t.Timeouts.Failover == 0 {
 		r.pacer.recoveryTimeout = r.recovery.Patience
 	}
 }

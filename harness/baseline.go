@@ -3,7 +3,6 @@ package harness
 import (
 	"context"
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 
@@ -16,34 +15,35 @@ import (
 const baselineDir = "baseline"
 
 // baseline is a driving.Baseline. It starts a second cluster, whose drivers have their own working directory.
-func (r *run) baseline(ctx context.Context) (works bool, err error) {
-	if r.isShared() {
+func (d *deployment) baseline(ctx context.Context) (works bool, err error) {
+	if d.trial.isShared() {
 		return false, errors.New("the cluster is attached")
 	}
-	if !r.limits().Affords(r.startup) {
+	if !d.waits.limits().Affords(d.measured.startup) {
 		return false, limits.ErrOutOfTime
 	}
-	trial := *r.Trial
-	trial.Dir = filepath.Join(r.Dir, baselineDir)
-	trial.Progress = io.Discard
-	trial.Age = 0
-	trial.inspection = nil
-	if err := os.MkdirAll(filepath.Join(trial.Dir, history.LogsDir), 0o755); err != nil {
+	plan := d.trial.forSecondCluster(filepath.Join(d.trial.Dir, baselineDir)).derive(func(t *trialPlan) {
+		t.Age = 0
+		t.Timeout = d.measured.timeout
+		t.Rate = d.measured.rate
+	})
+	if err := os.MkdirAll(filepath.Join(plan.Dir, history.LogsDir), 0o755); err != nil {
 		return false, err
 	}
-	second := newRun(&trial)
-	second.files = filepath.Join(r.files, baselineDir)
-	second.aside = r.aside
-	left, err := second.onCluster(inspect.Carry(ctx, nil), func(ctx context.Context) error {
-		defer second.closeDrivers()
-		if err := second.prepareDrivers(ctx); err != nil {
+	second := newSite(plan)
+	second.files = filepath.Join(d.files, baselineDir)
+	second.aside = d.aside
+	left, err := second.onCluster(inspect.Carry(ctx, nil), func(ctx context.Context, other *deployment) error {
+		drivers, err := prepareDrivers(ctx, other)
+		if err != nil {
 			return err
 		}
-		works = second.drivers.WorksElsewhere(ctx)
+		defer drivers.close()
+		works = drivers.WorksElsewhere(ctx)
 		return context.Cause(ctx)
 	})
-	if left := errors.Join(left, os.RemoveAll(trial.Dir)); left != nil {
-		r.tell("%v", left)
+	if left := errors.Join(left, os.RemoveAll(plan.Dir)); left != nil {
+		d.trial.tell("%v", left)
 	}
 	return works, err
 }

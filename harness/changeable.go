@@ -28,7 +28,7 @@ func (t *Trial) changeable() error {
 }
 
 // spares returns the nodes that may join: enough to replace every member that may leave, and to add two more.
-func (t *Trial) spares() []cluster.Node {
+func (t *trialPlan) spares() []cluster.Node {
 	if !slices.Contains(t.needs(), cluster.MembersFault) || t.changeable() != nil {
 		return nil
 	}
@@ -67,3 +67,6 @@ type changeable struct {
 func (c changeable) Supports(ctx context.Context, fault cluster.Fault) error {
 	return Trial{Target: c.trial.Target, World: c.World}.Supports(ctx, fault)
 }
+
+// faultWorld returns the world as a nemesis sees it.
+func (t *trialPlan) faultWorld() cluster.World { return changeable{t.World, &t.Trial} }

@@ -34,13 +34,14 @@ import (
 func Check(t testing.TB, trial Trial) checker.Result {
 	t.Helper()
 	gotest.DisableCache()
+	var args caller.Args
 	if test, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
-		trial.deadline, _ = test.Deadline()
+		args.Deadline, _ = test.Deadline()
 	}
 	call, assigned := caller.Begin(t, false)
-	caller.ArgsOf(&trial).Call = call
+	args.Call = call
 	if assigned != nil {
-		return serve(t, trial, assigned)
+		return serve(t, trial, args, assigned)
 	}
 	if dir := os.Getenv(ReplayVariable); dir != "" {
 		var err error
@@ -51,38 +52,38 @@ func Check(t testing.TB, trial Trial) checker.Result {
 	if trial.Progress == nil {
 		trial.Progress = t.Output()
 	}
-	given := trial
-	if err := trial.complete(t.Context()); err != nil {
+	plan, err := resolve(t.Context(), trial, args)
+	if err != nil {
 		t.Fatal(oneline.Lines(err.Error()))
 	}
-	ours := trial.Dir == ""
+	ours := plan.Dir == ""
 	if ours {
 		dir, err := createCheckDir(t, trial)
 		if err != nil {
 			t.Fatal(oneline.Lines(err.Error()))
 		}
-		trial.Dir = dir
+		plan = plan.inDir(dir)
 	}
-	run, result, err := Run(t.Context(), trial)
+	run, result, err := plan.run(t.Context())
 	switch {
-	case err != nil && result.Verdict == "" && ours && !gotest.Artifacts() && trial.leftNothing():
-		gotest.RemoveRun(t, trial.Dir)
+	case err != nil && result.Verdict == "" && ours && !gotest.Artifacts() && plan.leftNothing():
+		gotest.RemoveRun(t, plan.Dir)
 		t.Fatal(oneline.Lines(err.Error()))
 	case err != nil && result.Verdict == "":
-		t.Fatalf("%s\nrun directory: %s", oneline.Lines(err.Error()), trial.Dir)
+		t.Fatalf("%s\nrun directory: %s", oneline.Lines(err.Error()), plan.Dir)
 	case err != nil:
 		t.Error(oneline.Lines(err.Error()))
 	}
 	brief := summary.Of(run, result)
 	path := brief.Path
 	if trial.replay.dir != "" && err == nil && result.AsClaimed == checker.AsClaimed {
-		brief = checkFix(t, given, brief)
+		brief = checkFix(t, trial, args, brief)
 	}
 	switch {
 	case result.AsClaimed == checker.NotAsClaimed && ours && summary.Finished(run):
-		brief.Next = summary.Row{Label: "next", Text: shellwords.Join([]string{"rashomon", "shrink", trial.Dir})}
+		brief.Next = summary.Row{Label: "next", Text: shellwords.Join([]string{"rashomon", "shrink", plan.Dir})}
 	case result.AsClaimed == checker.AsClaimed && ours && err == nil && !gotest.Artifacts():
-		gotest.RemoveRun(t, trial.Dir)
+		gotest.RemoveRun(t, plan.Dir)
 		if brief.Path == path {
 			brief.Path.Text = "removed; use go test -artifacts to keep it"
 		}

@@ -40,7 +40,7 @@ func createCheckDir(t testing.TB, trial Trial) (string, error) {
 }
 
 // leftNothing returns whether the trial did not begin, and no node said why.
-func (t *Trial) leftNothing() bool {
+func (t *trialPlan) leftNothing() bool {
 	_, err := os.Stat(filepath.Join(t.Dir, history.HistoryFile))
 	return errors.Is(err, fs.ErrNotExist) && logsIn(t.Dir).Empty()
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
 	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
@@ -21,17 +20,36 @@ import (
 
 // clients opens the target's clients and binds them to the workload.
 type clients struct {
-	trial    *Trial
-	cluster  cluster.Cluster
-	guard    *guard.Guard
-	connects bool // whether they are Connectors
-	crashes  clientCrashes
+	trial   *trialPlan
+	cluster cluster.Cluster
+	guard   *guard.Guard
+	crashes clientCrashes
+
+	// These are known once a client has been opened.
+	connects bool           // whether they are Connectors
+	optional []history.Kind // the workload's optional operations that they have
+	lacks    []history.Kind // the operations that they or the target lack
+
+	idleObservers int // the first of the observers, for which the nodes have no connections
+}
+
+func newClients(t *trialPlan, c cluster.Cluster, g *guard.Guard) *clients {
+	return &clients{trial: t, cluster: c, guard: g, lacks: t.Target.Lacks}
+}
+
+// forWorkload returns the clients of the same cluster for another workload.
+func (c *clients) forWorkload(workload Workload) *clients {
+	other := newClients(c.trial.withWorkload(workload), c.cluster, c.guard)
+	other.lacks = c.lacks
+	return other
 }
 
 // bindsOffline is like clients.binds, for a trial that has no cluster yet.
 func bindsOffline(ctx context.Context, trial Trial) (lack, err error) {
-	trial.Timeout, trial.Progress, trial.layout = defaultTimeout, io.Discard, layout{serving: cluster.Names(1)}
-	return (&clients{trial: &trial, cluster: nowhere{}, guard: trial.newGuard()}).binds(ctx)
+	trial.Timeout = defaultTimeout
+	trial.Progress = io.Discard
+	plan := &trialPlan{Trial: trial, layout: layout{serving: cluster.Names(1)}}
+	return newClients(plan, nowhere{}, plan.newGuard()).binds(ctx)
 }
 
 var errNoClient = errors.New("Open returned a nil client and a nil error")
@@ -89,15 +107,15 @@ func (c *clients) binds(ctx context.Context) (lack, err error) {
 	defer cancel()
 	var connects, cannotSwap atomic.Bool // the call may outlive this function
 	var optional atomic.Pointer[[]history.Kind]
-	workload, lacks := c.trial.Workload.Name(), c.trial.Target.Lacks
-	deletesRequested := c.trial.Deletes > 0 && !caller.ArgsOf(c.trial).MayLackDeletes
+	workload, lacks := c.trial.Workload.Name(), c.lacks
+	deletesRequested := c.trial.Deletes > 0 && !c.trial.args.MayLackDeletes
 	defer func() {
 		if kinds := optional.Load(); kinds != nil {
-			c.trial.optional = *kinds
+			c.optional = *kinds
 		}
 		c.connects = c.connects || connects.Load()
 		if cannotSwap.Load() {
-			c.trial.Target.Lacks = append(slices.Clip(c.trial.Target.Lacks), history.CompareAndSet)
+			c.lacks = append(slices.Clip(c.lacks), history.CompareAndSet)
 		}
 	}()
 	return guard.Call(ctx, c.guard, "the target's Open", func(ctx context.Context) (lack error, err error) {

@@ -21,7 +21,7 @@ import (
 // A watch records the nodes that end by themselves, from when the cluster serves
 // until the history ends. One that ends before is why there can be no trial.
 type watch struct {
-	trial      *Trial
+	trial      *trialPlan
 	guard      *guard.Guard
 	members    *membership.Cluster
 	logs       logwatch.Dir // where the nodes' logs are
@@ -41,7 +41,7 @@ type watch struct {
 	quoted    map[cluster.Node][]string
 }
 
-func newWatch(t *Trial, g *guard.Guard, logs logwatch.Dir) *watch {
+func newWatch(t *trialPlan, g *guard.Guard, logs logwatch.Dir) *watch {
 	return &watch{trial: t, guard: g, logs: logs, early: make(chan error, 1), recent: make(chan struct{}, 1), quoted: map[cluster.Node][]string{}}
 }
 

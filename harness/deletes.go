@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
-func (t *Trial) validateDeletes() error {
+func (t *trialPlan) validateDeletes() error {
 	switch {
 	case t.Target.TombstoneLifetime < 0:
 		return fmt.Errorf("trial: invalid tombstone lifetime %v (want a positive duration)", t.Target.TombstoneLifetime)
@@ -20,14 +20,14 @@ func (t *Trial) validateDeletes() error {
 	return nil
 }
 
-// deletion returns the Deletes and CanDelete of its workers. A client must have been opened. Some clients need a running
+// deletion returns the Deletes and CanDelete of the workers. A client must have been opened. Some clients need a running
 // node for that, so a hunt cannot always know whether it may ask for deletes.
-func (t *Trial) deletion() (percent int, canDelete bool) {
-	kind := workloadtable.Of(t.Workload.Name()).Removal
-	canDelete = slices.Contains(t.optional, kind)
-	if t.Deletes > 0 && !canDelete {
-		t.tell("warning: the client declares no %s, so this trial deletes nothing", kind)
+func (c *clients) deletion() (percent int, canDelete bool) {
+	kind := workloadtable.Of(c.trial.Workload.Name()).Removal
+	canDelete = slices.Contains(c.optional, kind)
+	if c.trial.Deletes > 0 && !canDelete {
+		c.trial.tell("warning: the client declares no %s, so this trial deletes nothing", kind)
 		return -1, false
 	}
-	return t.Deletes, canDelete
+	return c.trial.Deletes, canDelete
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
@@ -82,6 +83,7 @@ const (
 // Nemesis and load do not matter. An error means that there was nothing to look at: the cluster
 // did not start, or clients serve none of the workloads. The nodes' logs are in trial.Dir.
 func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Examination, err error) {
+	ctx, args := caller.TakeArgs(ctx)
 	trial.Workload, trial.Nemesis = nil, nil
 	var lacks error
 	for _, workload := range workloads {
@@ -103,39 +105,40 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 		return found, fmt.Errorf("invalid claim for %s: %w", trial.Target, err)
 	}
 	trial.Target.Claim = claim.For(trial.Workload.Name())
-	if err := trial.complete(ctx); err != nil {
+	plan, err := resolve(ctx, trial, args)
+	if err != nil {
 		return found, err
 	}
-	if err := trial.makeDir(); err != nil {
+	if plan, err = plan.makeDir(); err != nil {
 		return found, err
 	}
-	r := newRun(&trial)
-	examine := func(ctx context.Context) error {
-		found.World = r.World.Name()
+	examine := func(ctx context.Context, d *deployment) error {
+		found.World = d.trial.World.Name()
 		var restarting atomic.Bool
-		r.watch.recordBy(func(crash history.Event) {
+		d.watch.recordBy(func(crash history.Event) {
 			if !restarting.Load() || !mayBeAllowed(crash) {
 				found.Crashes = append(found.Crashes, crash)
 			}
 		})
-		found.Serving, found.Startup = r.layout.serving, r.startup
+		found.Serving, found.Startup = d.trial.layout.serving, d.measured.startup
 		e := examiner{
-			Trial: r.Trial, Examination: &found, cluster: r.members, clients: r.clients, guard: r.guard, leaders: r.leaders,
-			restarting: &restarting, claim: claim, recoveryTimeout: r.recoveryTimeout(), began: time.Now(), ledger: service.NewLedger(r.Target.LeaderOnly),
+			trialPlan: d.trial, Examination: &found, cluster: d.members, clients: d.clients, guard: d.guard, leaders: d.leaders,
+			restarting: &restarting, claim: claim, recoveryTimeout: d.waits.recovery(), began: time.Now(), ledger: service.NewLedger(trial.Target.LeaderOnly),
 		}
 		return whyNot(ctx, e.examine(ctx, workloads))
 	}
-	left, err := r.visit(ctx, examine)
-	if left == nil && trial.fallBack(err) {
-		r = newRun(&trial)
-		left, err = r.visit(ctx, examine)
+	left, err := newSite(plan).visit(ctx, examine)
+	if left == nil {
+		if next, again := plan.fallBack(err); again {
+			left, err = newSite(next).visit(ctx, examine)
+		}
 	}
 	return found, errors.Join(err, left)
 }
 
 // An examiner carries out an Examination, with one operation at a time.
 type examiner struct {
-	*Trial
+	*trialPlan
 	*Examination
 	cluster         cluster.Cluster
 	clients         *clients
@@ -157,6 +160,12 @@ type examiner struct {
 	creates bool // the client declares history.CreateIfAbsent
 }
 
+// use makes the clients that are opened from now on carry out the workload.
+func (e *examiner) use(workload Workload) {
+	e.clients = e.clients.forWorkload(workload)
+	e.trialPlan = e.clients.trial
+}
+
 func (e *examiner) stamp() time.Duration {
 	e.last = max(e.last+1, time.Since(e.began))
 	return e.last
@@ -170,7 +179,7 @@ func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 	for i, workload := range workloads {
 		if look := &e.Looks[i]; look.Lack == nil {
 			e.tell("testing the %s workload …", workload.Name())
-			e.Workload = workload
+			e.use(workload)
 			e.sample(ctx, workload, look)
 		}
 	}
@@ -181,7 +190,7 @@ func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 	for i, workload := range workloads {
 		if look := &e.Looks[i]; look.Works() {
 			e.tell("reading back the data of the %s workload …", workload.Name())
-			e.Workload = workload
+			e.use(workload)
 			e.readBack(ctx, look, restarted)
 			look.Result = workload.Check(ctx, &history.Run{
 				Manifest: history.Manifest{Claim: e.claim.For(workload.Name()), Nodes: e.cluster.Nodes(), Workload: workload.Name()},
@@ -244,7 +253,7 @@ func (e *examiner) sampleNodes(ctx context.Context, workload Sampler, look *Look
 // sample runs the samples and adds their results to the look.
 func (v *visit) sample(ctx context.Context, samples []history.Operation, look *Look, patience map[history.Kind]time.Duration) {
 	for _, operation := range samples {
-		if slices.Contains(v.Target.Lacks, operation.Kind) || operation.Kind == history.CreateIfAbsent && !v.creates {
+		if slices.Contains(v.clients.lacks, operation.Kind) || operation.Kind == history.CreateIfAbsent && !v.creates {
 			continue
 		}
 		if operation.Kind == kv.Events {
@@ -304,7 +313,7 @@ func (e *examiner) askKilled(ctx context.Context, workloads []Sampler, restarted
 	if i < 0 || e.ledger.Status(service.Scope{Node: e.Killed, Group: service.Any}, restarted.Sub(e.began)).State != service.NotObserved {
 		return
 	}
-	e.Workload = workloads[i]
+	e.use(workloads[i])
 	v := &visit{examiner: e, node: e.Killed}
 	defer v.leave()
 	for e.Return == 0 && time.Since(restarted) < e.recoveryTimeout && rest(ctx, listenPoll) {

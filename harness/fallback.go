@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
 )
 
 // A bypassed error ends a trial's first attempt, so that it can start over in its Fallback.
@@ -19,7 +20,7 @@ type bypassed struct{ reason string }
 func (b bypassed) Error() string { return b.reason }
 
 // checkLinks returns a bypassed error if the nodes evade network faults, and the Fallback would prevent that.
-func (t *Trial) checkLinks(ctx context.Context, c cluster.Cluster) error {
+func (t *trialPlan) checkLinks(ctx context.Context, c cluster.Cluster) error {
 	if t.Fallback == nil {
 		return nil
 	}
@@ -36,7 +37,7 @@ func (t *Trial) checkLinks(ctx context.Context, c cluster.Cluster) error {
 
 // checkPorts takes the error of a start. Local processes cannot listen on the addresses that their peers dial, or all on
 // one port. If a node has tried to, it returns a bypassed error, or else adds advice.
-func (t *Trial) checkPorts(ctx context.Context, err error) error {
+func (t *trialPlan) checkPorts(ctx context.Context, err error) error {
 	if t.World.Name() != "process" || !strings.Contains(strings.ToLower(err.Error()), "address already in use") {
 		return err
 	}
@@ -46,21 +47,20 @@ func (t *Trial) checkPorts(ctx context.Context, err error) error {
 	return fmt.Errorf("%w; a local process can listen only on its Listen addresses, so a server that needs a fixed port or its advertised address must run in the netns world", err)
 }
 
-// fallBack reports whether err calls for another attempt, and then moves the trial to its Fallback.
-func (t *Trial) fallBack(err error) bool {
+// fallBack returns the plan in the Fallback world, if err calls for another attempt there.
+func (t *trialPlan) fallBack(err error) (next *trialPlan, again bool) {
 	bypass, found := errors.AsType[bypassed](err)
 	if !found {
-		return false
+		return t, false
 	}
 	t.tell("switching to the %s world, because %s (--world %s prevents the switch)",
 		t.Fallback.Name(), bypass.reason, t.World.Name())
-	t.World, t.Fallback = t.Fallback, nil
 	t.clearLogs()
-	return true
+	return t.derive(func(t *trialPlan) { t.World, t.Fallback = t.Fallback, nil }), true
 }
 
 // clearLogs removes the logs of an attempt that is given up.
-func (t *Trial) clearLogs() {
+func (t *trialPlan) clearLogs() {
 	logs := filepath.Join(t.Dir, history.LogsDir)
 	if err := errors.Join(os.RemoveAll(logs), os.MkdirAll(logs, 0o755)); err != nil {
 		t.tell("cannot remove the first cluster's logs: %v", err)
@@ -73,7 +73,9 @@ func ChooseWorld(ctx context.Context, trial Trial) (cluster.World, error) {
 	if trial.Fallback == nil {
 		return trial.World, nil
 	}
-	if err := trial.complete(ctx); err != nil {
+	ctx, args := caller.TakeArgs(ctx)
+	plan, err := resolve(ctx, trial, args)
+	if err != nil {
 		return nil, err
 	}
 	dir, err := claimed.Temp("", "rashomon-look-")
@@ -81,11 +83,10 @@ func ChooseWorld(ctx context.Context, trial Trial) (cluster.World, error) {
 		return nil, err
 	}
 	defer dir.Remove()
-	trial.Dir = dir.Path
-	if err := trial.makeDir(); err != nil {
+	if plan, err = plan.inDir(dir.Path).makeDir(); err != nil {
 		return nil, err
 	}
-	left, err := newRun(&trial).visit(ctx, func(context.Context) error { return nil })
-	trial.fallBack(err)
-	return trial.World, errors.Join(left, ctx.Err())
+	left, err := newSite(plan).visit(ctx, func(context.Context, *deployment) error { return nil })
+	plan, _ = plan.fallBack(err)
+	return plan.World, errors.Join(left, ctx.Err())
 }

@@ -117,11 +117,18 @@ func (c lateClient) Transact(_ context.Context, transaction []workloads.MicroOp)
 // lateLoad is how long the load of runLate lasts.
 const lateLoad = 3 * time.Second
 
-func runLate(t *testing.T, workload harness.Workload, visible func(cluster.Node, time.Duration) time.Duration, change func(*harness.Trial)) (recorded *history.Run, result checker.Result) {
+func runLate(t *testing.T, workload harness.Workload, visible func(cluster.Node, time.Duration) time.Duration, change func(*harness.Trial)) (*history.Run, checker.Result) {
+	t.Helper()
+	return runLateWith(t, caller.Args{}, workload, visible, change)
+}
+
+func runLateWith(t *testing.T, args caller.Args, workload harness.Workload, visible func(cluster.Node, time.Duration) time.Duration,
+	change func(*harness.Trial),
+) (recorded *history.Run, result checker.Result) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s := &lateSystem{visible: visible, began: time.Now(), updates: map[string][]lateUpdate{}, taken: map[string]int{}}
-		recorded, result = run(t, &store{}, func(trial *harness.Trial) {
+		recorded, result = runIn(caller.WithArgs(t.Context(), args), t, &store{}, func(trial *harness.Trial) {
 			trial.Workload, trial.Rate, trial.Duration = workload, 100, time.Second
 			trial.Target.Lacks = []history.Kind{history.CompareAndSet}
 			trial.Target.Open = func(_ context.Context, _ cluster.Cluster, node cluster.Node) (harness.Client, error) {
@@ -265,15 +272,15 @@ func TestFailedSeedOfAHuntSettlesBriefly(t *testing.T) {
 		"a timeout of the user's":    {hunted: true, timeout: 10 * time.Second},
 	} {
 		catchesUp := func(_ cluster.Node, written time.Duration) time.Duration { return backlog / lateLoad * written }
-		recorded, result := runLate(t, workloads.Register{}, catchesUp, func(trial *harness.Trial) {
-			caller.ArgsOf(trial).Temporary, trial.Target.Claim.Expect, trial.Timeouts.Settle = c.hunted, c.allowed, c.timeout
+		recorded, result := runLateWith(t, caller.Args{Temporary: c.hunted}, workloads.Register{}, catchesUp, func(trial *harness.Trial) {
+			trial.Target.Claim.Expect, trial.Timeouts.Settle = c.allowed, c.timeout
 		})
 		ended, failed := recorded.PhaseBegins(history.Done), result.AsClaimed == checker.NotAsClaimed
 		if (ended < backlog*2/3) != c.cut || failed != (c.allowed == nil) || hasLoss(result) {
 			t.Errorf("%s ended after %v:\n%s", name, ended, harness.Summary(recorded, result))
 		}
 	}
-	recorded, result := runLate(t, workloads.Register{}, dropsTheLastSecond, func(trial *harness.Trial) { caller.ArgsOf(trial).Temporary = true })
+	recorded, result := runLateWith(t, caller.Args{Temporary: true}, workloads.Register{}, dropsTheLastSecond, nil)
 	if !hasLoss(result) {
 		t.Errorf("a failed seed did not wait long enough to show a loss:\n%s", harness.Summary(recorded, result))
 	}

@@ -2,7 +2,6 @@ package harness
 
 import (
 	"context"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -13,39 +12,73 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/final"
 	"github.com/rashomon-io/rashomon/harness/internal/readback"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 )
 
 // restartsAtEnd reports whether the system must keep its data when all nodes are killed: the claim lets
 // no data vanish, and the nemesis may kill them all or the cluster has started from old disks.
-func (t *Trial) restartsAtEnd() bool {
+func (t *trialPlan) restartsAtEnd() bool {
 	schedule, ok := t.Nemesis.(interface{ KillsAll(nodes int) bool })
-	keepsData := !t.limits().AllowsLoss() || t.policy().LimitsLoss()
-	return (t.Age > 0 || t.replaysRestart || ok && schedule.KillsAll(t.Nodes)) && keepsData && t.inspection.KeepsRestart()
+	killsAll := ok && schedule.KillsAll(t.Nodes)
+	isDue := killsAll || t.Age > 0 || t.replay.restarts
+	keepsData := !t.limits().AllowsLoss() || t.policy.LimitsLoss()
+	return isDue && keepsData && t.args.Inspection.KeepsRestart()
 }
 
-// finalReads returns the component that issues the workers' final operations.
-func (t *Trial) finalReads(l *clientload.Load, w *workers) final.Reads {
+// finalReads issues the workers' final operations, and reads the data back after a restart.
+type finalReads struct {
+	trial    *trialPlan
+	workers  *workers
+	measured *measurements
+	waits    *waits
+	course   *course
+	aside    func(func(context.Context))
+	readBack readback.Check // without its Reads and Restarts
+}
+
+func (f finalReads) run(ctx context.Context) {
+	reads := f.reads()
+	var readBack final.ReadBack
+	if !f.measured.onlyMeasured { // Otherwise, the compared trial makes these checks.
+		if f.trial.automatic.duration {
+			warmUp := min(f.measured.quiet, f.course.healed) // It may have ended early.
+			reads.OutlastBounds(ctx, warmUp, f.trial.restartsAtEnd())
+		}
+		reads.AwaitRepeats(ctx)
+		reads.DetectReadRepair(ctx, f.workers.unread.Keys())
+		reads.Decides = f.decides
+		check := f.readBack
+		check.Reads = reads
+		check.Restarts = f.trial.restartsAtEnd()
+		readBack = check.Run
+	}
+	if reads.Run(ctx, readBack) {
+		f.course.phase = history.Final
+	}
+}
+
+// reads returns the component that repeats the final operations until the system has settled.
+func (f finalReads) reads() final.Reads {
+	t, load := f.trial, f.workers.load
 	hasFailed := func(ctx context.Context) bool {
 		_, _, proven := t.partialCheck().violation(ctx)
 		return proven
 	}
-	waits := t.limits()
-	waits.ClockError = l.Situation.ClockError()
-	reads := final.Reads{Load: l, Limits: waits, Generator: w.final, HasFailed: hasFailed, AfterFailure: time.Minute, Logf: t.tell}
-	if caller.ArgsOf(t).Temporary && t.replay.dir == "" { // A seed of a hunt waits only as long as it takes to show a plain loss.
+	waits := f.waits.limits()
+	waits.ClockError = load.Situation.ClockError()
+	reads := final.Reads{Load: load, Limits: waits, Generator: f.workers.final, HasFailed: hasFailed, AfterFailure: time.Minute, Logf: t.tell}
+	if t.args.Temporary && t.replay.dir == "" { // A seed of a hunt waits only as long as it takes to show a plain loss.
 		reads.AfterFailure = waits.Settle() * 3 / 2
 	}
 	return reads
 }
 
-// decidedByFinalReads is the Decides of a final.Reads.
-func (r *run) decidedByFinalReads(ctx context.Context, settling, final history.Event) (decided bool) {
+// decides is the Decides of a final.Reads.
+func (f finalReads) decides(ctx context.Context, settling, final history.Event) (decided bool) {
 	const untilWritten = 300 * time.Millisecond // The recorder writes the history every 100 ms.
 	concurrently.Sleep(ctx, untilWritten)
-	done := history.Event{Type: history.PhaseBegins, Phase: history.Done, Time: r.recorder.Now()}
-	r.aside(func(ctx context.Context) {
-		check := r.partialCheck()
+	done := history.Event{Type: history.PhaseBegins, Phase: history.Done, Time: f.course.now()}
+	f.aside(func(ctx context.Context) {
+		check := f.trial.partialCheck()
 		_, ended := check.endingWith(ctx, settling, final, done)
 		if ended.AsClaimed != checker.NotAsClaimed {
 			decided = settling.Detail != "" && slices.ContainsFunc(ended.Promises, isInDoubt)
@@ -62,30 +95,13 @@ func isInDoubt(p checker.Promise) bool {
 	return p.Named && p.Required && p.Status == checker.NotChecked && !p.Unexercised
 }
 
-// readBack returns the check that follows the final reads.
-func (r *run) readBack(reads final.Reads) final.ReadBack {
-	check := readback.Check{
-		Reads: reads, Recovery: r.recovery, Cluster: r.gated, Topology: r.layout.Topology, Meter: r.meter,
-		Dir: r.files, LogFiles: r.Target.LogFiles, Attached: r.isShared(), Restarts: r.restartsAtEnd(),
-		Supervisor: r.watch.supervisor,
-		MayRestart: func(ctx context.Context) bool {
-			return !r.watch.sawCrash() && r.World.Supports(ctx, cluster.KillFault) == nil && !r.seemsToHang(r.catchUp())
-		},
-	}
-	if r.Age > 0 {
-		check.Aged = r.clients.aged(filepath.Join(r.files, oldDisks))
-	}
-	return check.Run
-}
-
 // aged describes the data whose sample is in dir. It is read with the workload that wrote it.
 func (c *clients) aged(dir string) *readback.Aged {
-	trial := *c.trial
-	trial.Workload, _ = caller.ArgsOf(c.trial).AgedBy.(Workload)
-	readers := &clients{trial: &trial, cluster: c.cluster, guard: c.guard}
-	aged := &readback.Aged{Dir: dir, LeaderOnly: trial.Target.LeaderOnly}
-	if trial.Workload != nil {
-		aged.Workload = trial.Workload.Name()
+	workload, _ := c.trial.args.AgedBy.(Workload)
+	readers := c.forWorkload(workload)
+	aged := &readback.Aged{Dir: dir, LeaderOnly: c.trial.Target.LeaderOnly}
+	if workload != nil {
+		aged.Workload = workload.Name()
 	}
 	aged.Open = func(ctx context.Context, node cluster.Node) (*clientload.Session, error) {
 		return readers.session(ctx, node, false)

@@ -34,28 +34,27 @@ type garbageWatch struct {
 }
 
 // watchGarbage prepares for endDeterminism, and returns a function that undoes it.
-func (t *Trial) watchGarbage() (restore func()) {
-	if !t.deterministic() {
-		return func() {}
+func watchGarbage(deterministic bool) (_ garbageWatch, restore func()) {
+	if !deterministic {
+		return garbageWatch{}, func() {}
 	}
 	percent := debug.SetGCPercent(-1) // there is no getter
 	restore = func() { debug.SetGCPercent(percent) }
 	restore()
-	t.garbage = garbageWatch{scheduled: percent < 0, collections: unscheduledCollections()}
-	return restore
+	return garbageWatch{scheduled: percent < 0, collections: unscheduledCollections()}, restore
 }
 
 // endDeterminism is called when the rest of the trial cannot change the history. It records whether a
 // collection may have changed it, and turns the garbage collector on if the history is large.
-func (r *run) endDeterminism() {
-	if !r.garbage.scheduled {
+func (g garbageWatch) endDeterminism(recorder *history.Recorder, files string, logf func(string, ...any)) {
+	if !g.scheduled {
 		return
 	}
-	if unscheduledCollections() != r.garbage.collections {
-		r.tell("%s", notRepeatable)
-		r.recorder.Event(history.Event{Type: history.Trouble, Reason: notRepeatable})
+	if unscheduledCollections() != g.collections {
+		logf("%s", notRepeatable)
+		recorder.Event(history.Event{Type: history.Trouble, Reason: notRepeatable})
 	}
-	if info, err := os.Stat(filepath.Join(r.files, history.HistoryFile)); err == nil && info.Size() > largeHistory {
+	if info, err := os.Stat(filepath.Join(files, history.HistoryFile)); err == nil && info.Size() > largeHistory {
 		debug.SetGCPercent(max(garbagePercent, int(200*largeHistory/info.Size())))
 	}
 }

@@ -29,12 +29,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/base/secrets"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
-	"github.com/rashomon-io/rashomon/internal/world/aging"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 // A Trial is one run of one target × workload × nemesis × seed. Its zero
@@ -105,31 +101,8 @@ type Trial struct {
 	// memory. Workload.Check and the caller must then use History.Each and Run.StepsOf.
 	Pack bool
 
-	callerArgs
-
-	layout     layout // of the Nodes
-	automatic  automatic
-	optional   []history.Kind // the workload's optional operations that the client has
-	garbage    garbageWatch
-	aging      aging.Plan
-	inspection *inspect.Session // may be nil
-	keyPrefix  string           // of what clients are asked for; empty in a cluster of the trial's own
-	deadline   time.Time        // by which it must have ended; zero means never
-	watched    bool             // for violations while it runs
-	replay     replaySource
-	prepared   []cluster.Fault // that a scenario needs besides those of its nemesis
-	ownWrites  ownWrites       // of a scenario
-
-	idleObservers int // the first of the observers, for which the nodes have no connections
-
-	recordedAnomaly string // of the run that Rerun repeats
-	replaysRestart  bool   // whether the replayed events include a history.Restart
-
-	secrets *secrets.Set // masked in what the trial records and prints
+	replay replaySource // set by Replay and Rerun
 }
-
-// callerArgs keeps the name of the embedded field unexported.
-type callerArgs = caller.Holder
 
 // The bounds of a trial.
 const (

@@ -13,14 +13,23 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
-// health returns the health check of a node, or nil. That of its role comes before that of a suite.
-func (r *run) health(node cluster.Node) func(context.Context) error {
-	role := xslices.Find(r.Target.Roles, func(role Role) bool { return role.Name == r.layout.Roles[node] })
+// healthChecks finds the health check of each node.
+type healthChecks struct {
+	roles   []Role
+	roleOf  map[cluster.Node]string
+	cluster cluster.Cluster
+	guard   *guard.Guard
+	drivers *driverLoad // nil if the target has none
+}
+
+// of returns the health check of a node, or nil. That of its role comes before that of a suite.
+func (h healthChecks) of(node cluster.Node) func(context.Context) error {
+	role := xslices.Find(h.roles, func(role Role) bool { return role.Name == h.roleOf[node] })
 	switch {
 	case role.Health != nil:
-		return func(ctx context.Context) error { return role.checkHealth(ctx, r.guard, r.members, node) }
-	case r.drivers != nil:
-		return r.drivers.Health(node)
+		return func(ctx context.Context) error { return role.checkHealth(ctx, h.guard, h.cluster, node) }
+	case h.drivers != nil:
+		return h.drivers.Health(node)
 	}
 	return nil
 }
@@ -51,8 +60,12 @@ func (s *starter) awaitHealth(ctx context.Context) error {
 	return nil
 }
 
-// surveys reports whether the trial must know if a node has a port or is healthy, because no client shows when it is up.
-func (r *run) surveys(node cluster.Node) bool {
-	hasClient := r.drivers == nil && !r.Target.LeaderOnly && slices.Contains(r.load.Homes(), node)
-	return !hasClient || r.health(node) != nil || r.policy().Needs(guarantee.LongFault)
+// surveyed returns the nodes of which the trial must know if they have a port or are healthy, because no client shows
+// when they are up.
+func (t *trialPlan) surveyed(nodes *recovery.Nodes) []cluster.Node {
+	clientsStay := t.Target.Drivers == nil && !t.Target.LeaderOnly
+	return xslices.Filter(nodes.Load.Members.Nodes(), func(node cluster.Node) bool {
+		hasClient := clientsStay && slices.Contains(nodes.Load.Homes(), node)
+		return !hasClient || nodes.Health(node) != nil || t.policy.Needs(guarantee.LongFault)
+	})
 }

@@ -37,15 +37,15 @@ type keyRetirer interface{ RetireKeys() }
 
 // healthyPhase runs the load once more after the system has settled, for "linearizable when healthy".
 type healthyPhase struct {
-	trial   *Trial
+	trial   *trialPlan
 	load    *clientload.Load
 	workers *workers
-	timeout time.Duration // the default limit of the wait for the nodes to agree
+	waits   *waits
 }
 
 // run does nothing unless the claim needs the phase, and the workload has fresh keys. The load must have stopped.
 func (h healthyPhase) run(ctx context.Context) {
-	if !h.trial.policy().Needs(guarantee.HealthyPhase) || len(h.trial.needs()) == 0 && h.load.Situation.LastHealed() == 0 {
+	if !h.trial.policy.Needs(guarantee.HealthyPhase) || len(h.trial.needs()) == 0 && h.load.Situation.LastHealed() == 0 {
 		return
 	}
 	if replay, ok := h.trial.Workload.(again); ok {
@@ -96,7 +96,7 @@ func (h healthyPhase) untilFaultsFade() time.Duration {
 
 // hasTime reports whether the trial has time for the phase after a wait.
 func (h healthyPhase) hasTime(wait time.Duration) bool {
-	return h.trial.limits().Fits(wait, healthyLength+limits.ForFinalReads)
+	return h.waits.limits().Fits(wait, healthyLength+limits.ForFinalReads)
 }
 
 // awaitAgreement waits until the nodes return the same data twice in a row. An old primary that has
@@ -104,7 +104,7 @@ func (h healthyPhase) hasTime(wait time.Duration) bool {
 func (h healthyPhase) awaitAgreement(ctx context.Context) (unsettled string, inTime bool) {
 	began := h.load.Recorder.Now()
 	h.workers.ended = began
-	limit := cmp.Or(h.trial.Timeouts.Settle, h.timeout)
+	limit := cmp.Or(h.trial.Timeouts.Settle, h.waits.recovery())
 	var announced time.Duration
 	for agreed := false; ; {
 		agrees, disputed := h.survey(ctx)
@@ -132,7 +132,7 @@ func (h healthyPhase) awaitAgreement(ctx context.Context) (unsettled string, inT
 // survey issues the final reads, and reports whether some were answered and equal reads had equal answers. It also
 // returns the reads whose answers differed.
 func (h healthyPhase) survey(ctx context.Context) (agrees bool, disputed []history.Operation) {
-	ctx, cancel := context.WithTimeout(ctx, h.trial.limits().AtMost(h.trial.finalTimeout(), limits.ForFinalReads))
+	ctx, cancel := context.WithTimeout(ctx, h.waits.limits().AtMost(h.waits.limits().Final, limits.ForFinalReads))
 	defer cancel()
 	type question struct{ key, input string }
 	answers, differs := map[question]string{}, map[question]bool{}

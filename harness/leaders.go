@@ -70,7 +70,7 @@ type prefetched struct {
 
 // newLeaderQuery must be called in the trial's own time, because waiting on a channel that was made
 // outside a simulation would stop virtual time.
-func newLeaderQuery(t *Trial, source leaderSource) *leaderQuery {
+func newLeaderQuery(t *trialPlan, source leaderSource) *leaderQuery {
 	return &leaderQuery{
 		source: source, together: t.layout.Together, timeout: t.Timeouts.Leader, slow: t.Timeouts.Leader,
 		describe: func(limit time.Duration) string { return t.describeTimeout("Leader", limit) },

@@ -10,15 +10,15 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
-// A run is created outside the simulation. Virtual time must still advance while one leader query
+// A plan is created outside the simulation. Virtual time must still advance while one leader query
 // waits for another.
 func TestConcurrentLeaderQueriesInVirtualTime(t *testing.T) {
-	r := newRun(&Trial{Target: Target{Leader: func(context.Context, cluster.Cluster) (cluster.Node, error) {
+	plan := &trialPlan{Trial: Trial{Target: Target{Leader: func(context.Context, cluster.Cluster) (cluster.Node, error) {
 		time.Sleep(time.Second)
 		return "n1", nil
-	}}})
+	}}}}
 	synctest.Test(t, func(t *testing.T) {
-		query := r.queriedLeaders()
+		query := queriedLeaders(plan, nil, plan.newGuard())
 		var queries sync.WaitGroup
 		for range 2 {
 			queries.Go(func() {

@@ -14,14 +14,14 @@ import (
 )
 
 // queriedLeaders returns the query that asks the target's own functions, or nil if it has none.
-func (r *run) queriedLeaders() *leaderQuery {
-	if r.Target.Leader == nil && r.Target.Leaderships == nil {
+func queriedLeaders(t *trialPlan, c cluster.Cluster, g *guard.Guard) *leaderQuery {
+	if t.Target.Leader == nil && t.Target.Leaderships == nil {
 		return nil
 	}
-	return newLeaderQuery(r.Trial, func(ctx context.Context, aim bool, done func()) (leaderAnswer, error) {
-		return guard.Call(ctx, r.guard, "the target's Leader", func(ctx context.Context) (leaderAnswer, error) {
+	return newLeaderQuery(t, func(ctx context.Context, aim bool, done func()) (leaderAnswer, error) {
+		return guard.Call(ctx, g, "the target's Leader", func(ctx context.Context) (leaderAnswer, error) {
 			defer done()
-			return targetLeaders{&r.Target, r.members, r.guard}.ask(ctx, aim)
+			return targetLeaders{&t.Target, c, g}.ask(ctx, aim)
 		})
 	})
 }
@@ -64,19 +64,19 @@ func (l targetLeaders) listClaims(ctx context.Context) (claims []pacing.Leadersh
 
 // observedLeaders returns a query that reads the nodes' logs or, failing that, their probes. It returns
 // nil if neither names leaders. The caller must call release when the faults are over.
-func (r *run) observedLeaders(ctx context.Context) (query *leaderQuery, release func()) {
-	if r.Target.Elected != nil && !r.isShared() {
-		logged := &loggedLeader{elected: r.Target.Elected, nodes: r.members.Nodes, logs: logsIn(r.files).NewReader()}
-		return newLeaderQuery(r.Trial, func(_ context.Context, _ bool, done func()) (leaderAnswer, error) {
+func (d *deployment) observedLeaders(ctx context.Context) (query *leaderQuery, release func()) {
+	if d.trial.Target.Elected != nil && !d.trial.isShared() {
+		logged := &loggedLeader{elected: d.trial.Target.Elected, nodes: d.members.Nodes, logs: logsIn(d.files).NewReader()}
+		return newLeaderQuery(d.trial, func(_ context.Context, _ bool, done func()) (leaderAnswer, error) {
 			defer done()
 			claims, err := logged.leaders()
 			return leaderAnswer{claims: claims}, err
 		}), logged.close
 	}
-	if r.sampler == nil || len(r.needs()) == 0 {
+	if d.sampler == nil || len(d.trial.needs()) == 0 {
 		return nil, func() {}
 	}
-	query = newLeaderQuery(r.Trial, probedLeaders(r.members, r.sampler.Read))
+	query = newLeaderQuery(d.trial, probedLeaders(d.members, d.sampler.Read))
 	query.measure(ctx)
 	if len(query.healthy) == 0 { // the probe has no leader field
 		return nil, func() {}

@@ -19,7 +19,8 @@ import (
 
 // workers connects a workload's generators to the load.
 type workers struct {
-	trial     *Trial
+	trial     *trialPlan
+	clients   *clients
 	load      *clientload.Load
 	workload  Workload            // that makes the operations
 	all       []Worker            // without the observers
@@ -43,13 +44,13 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 	if s, ok := t.Nemesis.(scenario); ok {
 		w.workload = s.Load(t.Workload, t.ownWrites.when)
 	}
-	deletes, canDelete := t.deletion()
-	w.observers = t.newObservers(l, &w.unread)
+	deletes, canDelete := w.clients.deletion()
+	w.observers = t.newObservers(l, &w.unread, w.clients.idleObservers)
 	for i := range t.Concurrency - t.observerCount() {
 		w.all = append(w.all, Worker{
-			Index: i, Of: t.Concurrency, Node: l.Node(i), Rand: rand.New(t.inspection.Source(rand.NewPCG(t.Seed, uint64(i)+1))),
+			Index: i, Of: t.Concurrency, Node: l.Node(i), Rand: rand.New(t.args.Inspection.Source(rand.NewPCG(t.Seed, uint64(i)+1))),
 			Deletes: deletes, CanDelete: canDelete, Claim: &t.Target.Claim, phased: &w.phased,
-			CanSwap: !slices.Contains(t.Target.Lacks, history.CompareAndSet), CanCreate: slices.Contains(t.optional, history.CreateIfAbsent),
+			CanSwap: !slices.Contains(w.clients.lacks, history.CompareAndSet), CanCreate: slices.Contains(w.clients.optional, history.CreateIfAbsent),
 		})
 	}
 	rate := func() float64 {
@@ -67,10 +68,10 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 		if w.observers != nil && w.observers.Plan.CostlyReads && !w.all[i].removes() {
 			generator = withFewerReads(w.all[i].Rand, generator)
 		}
-		generator = markDeferrable(without(t.Target.Lacks, generator))
+		generator = markDeferrable(without(w.clients.lacks, generator))
 		l.Generators = append(l.Generators, forLoad(throttled(l, variableRate(w.all[i].Rand, rate, generator))))
 	}
-	for range t.idleObservers {
+	for range w.clients.idleObservers {
 		l.Generators = append(l.Generators, forLoad(Each(nil)))
 	}
 	for i := len(l.Generators); i < t.Concurrency; i++ {
@@ -83,7 +84,7 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 }
 
 // hasCases reports whether the faults are those of a comparison.
-func (t *Trial) hasCases() bool {
+func (t *trialPlan) hasCases() bool {
 	schedule, ok := t.Nemesis.(interface {
 		Cases(nodes int) []time.Duration
 	})
@@ -107,7 +108,7 @@ func (w *workers) final(index int) clientload.Generator {
 	if w.observers != nil && index < max(heartbeatReaders, w.observers.Slots) {
 		generator = Then(generator, Each(w.observers.FinalReads(worker.Node)))
 	}
-	return forLoad(without(w.trial.Target.Lacks, generator))
+	return forLoad(without(w.clients.lacks, generator))
 }
 
 // counted sets the Count of the generator's turns, and adds step to it for each.

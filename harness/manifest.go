@@ -4,74 +4,141 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"slices"
 	"time"
-
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/project"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
 )
 
-// writeManifest writes trial.json before the cluster starts.
-func (r *run) writeManifest() error {
-	_, replayed := r.Workload.(again)
-	call, elected := caller.ArgsOf(r.Trial).Call, ""
-	if r.Target.Elected != nil {
-		elected = r.Target.Elected.String()
-	}
-	r.manifest = history.Manifest{
-		Version: history.Version, Target: r.Target.Name, Options: r.Target.Options, File: r.Target.File, WorkloadFile: r.WorkloadFile,
-		Workload: r.Workload.Name(), Nemesis: r.nemesisName(), World: r.World.Name(), Virtual: r.isVirtual(), Claim: r.Target.Claim, Kinds: r.kinds(), Elected: elected,
-		RequestedFaults: r.requestedFaults(), NoFailover: r.Target.NoFailover, LeaderOnly: r.Target.LeaderOnly,
-		Drivers: r.driven(), Roles: r.layout.Roles, ServingRoles: r.layout.Serving, DependencyRoles: r.layout.Dependencies,
-		Derived:  history.Derived{Timeout: r.automatic.timeout, Rate: r.automatic.rate},
-		Replayed: replayed, Test: call.Name, TestFlags: call.Flags, Command: r.Command, KeyPrefix: r.keyPrefix, Started: time.Now(),
-	}
-	newClaim := r.policy().Needs(guarantee.Leaders | guarantee.LateEffects | guarantee.LongHolds)
-	if driverrun.IsScenario(r.manifest) || r.isUnloaded() || newClaim { // Earlier releases would give another verdict.
-		r.manifest.Version = fileversion.SupervisedTrial
-	}
-	settings.Copy(settings.InManifest(&r.manifest), settings.InTrial(r.Trial))
-	r.manifest.OfSystem = caller.ArgsOf(r.Trial).OfSystem
-	r.manifest.Source = project.Source{Target: project.Describe(r.Target.File), Workload: project.Describe(r.WorkloadFile), Test: call.Test}
-	r.manifest.Request, r.manifest.RecordedAnomaly = r.request(), r.replayedAnomaly()
-	return errors.Join(history.WriteManifest(r.Dir, r.manifest), r.writePlan())
+// A manifestFile is the trial.json of one attempt.
+type manifestFile struct {
+	trial   *trialPlan
+	current history.Manifest
 }
 
-// recordSoftware adds the nodes' images or programs to trial.json.
-func (r *run) recordSoftware() error {
-	if r.manifest.Version == 0 { // The cluster is only being examined, and there is no such file.
-		return nil
-	}
-	r.manifest.Software = r.programs.software()
-	if len(r.manifest.Software) == 0 {
-		return nil
-	}
-	return history.WriteManifest(r.Dir, r.manifest)
+// createManifest writes the file before the cluster starts.
+func createManifest(t *trialPlan) (*manifestFile, error) {
+	f := &manifestFile{trial: t, current: t.manifest()}
+	return f, errors.Join(f.write(), t.writeReplayed(f.current))
 }
 
-// updateManifest records the timing that has been chosen so far.
-func (r *run) updateManifest() (err error) {
-	m := r.manifest
-	m.Timeout, m.RatePerSecond, m.Quiet = r.Timeout, max(r.Rate, 0), r.Quiet
-	m.Faults, m.Derived.Faults = r.Duration+r.pacer.extension(), r.pacer.timing().Paced && r.automatic.duration && !r.loadEnded
-	if r.Repeat != nil && !m.Virtual { // in a simulation, the seed determines the timing
-		m.Command = r.Repeat(r.pacer.timing())
+func (f *manifestFile) write() error { return history.WriteManifest(f.trial.Dir, f.current) }
+
+// manifest describes the plan.
+func (t *trialPlan) manifest() history.Manifest {
+	_, replayed := t.Workload.(again)
+	call := t.args.Call
+	m := history.Manifest{
+		Version: history.Version,
+		Started: time.Now(),
+
+		Target:     t.Target.Name,
+		Options:    t.Target.Options,
+		File:       t.Target.File,
+		Claim:      t.Target.Claim,
+		NoFailover: t.Target.NoFailover,
+		LeaderOnly: t.Target.LeaderOnly,
+		OfSystem:   t.args.OfSystem,
+
+		Roles:           t.layout.Roles,
+		ServingRoles:    t.layout.Serving,
+		DependencyRoles: t.layout.Dependencies,
+		World:           t.World.Name(),
+		Virtual:         t.isVirtual(),
+
+		Workload:     t.Workload.Name(),
+		WorkloadFile: t.WorkloadFile,
+		Kinds:        t.kinds(),
+		KeyPrefix:    t.keyPrefix,
+		Drivers:      t.driven(),
+		Derived:      history.Derived{Timeout: t.automatic.timeout, Rate: t.automatic.rate},
+
+		Nemesis:         t.nemesisName(),
+		RequestedFaults: t.requestedFaults(),
+
+		Command:         t.Command,
+		Test:            call.Name,
+		TestFlags:       call.Flags,
+		Source:          project.Source{Target: project.Describe(t.Target.File), Workload: project.Describe(t.WorkloadFile), Test: call.Test},
+		Request:         t.request(),
+		Replayed:        replayed,
+		RecordedAnomaly: t.replayedAnomaly(),
 	}
-	if timeout := r.derivedRecoveryTimeout(); timeout > defaultRecoveryTimeout && r.Timeouts.Recovery == 0 {
+	if t.Target.Elected != nil {
+		m.Elected = t.Target.Elected.String()
+	}
+	newClaim := t.policy.Needs(guarantee.Leaders | guarantee.LateEffects | guarantee.LongHolds)
+	if driverrun.IsScenario(m) || t.isUnloaded() || newClaim { // Earlier releases would give another verdict.
+		m.Version = fileversion.SupervisedTrial
+	}
+	settings.Copy(settings.InManifest(&m), settings.InTrial(&t.Trial))
+	return m
+}
+
+// addSoftware adds the nodes' images or programs.
+func (f *manifestFile) addSoftware(software []history.Software) error {
+	f.current.Software = software
+	if len(software) == 0 {
+		return nil
+	}
+	return f.write()
+}
+
+// update records what has been measured so far. The nemesis must not be playing.
+func (f *manifestFile) update(d *deployment, pacer *faultPacer) (err error) {
+	t, measured, timing := f.trial, d.measured, pacer.timing()
+	m := f.current
+	m.Timeout = measured.timeout
+	m.Quiet = measured.quiet
+	m.RatePerSecond = max(measured.rate, 0)
+	m.Derived.Expensive = measured.expensive
+	m.Derived.Focused = measured.focused
+	m.Faults = measured.faults + pacer.extension()
+	m.Derived.Faults = timing.Paced && t.automatic.duration && !measured.loadEnded
+	if t.Repeat != nil && !m.Virtual { // In a simulation, the seed determines the timing.
+		m.Command = t.Repeat(timing)
+	}
+	if timeout := d.waits.derivedRecovery(); timeout > defaultRecoveryTimeout && t.Timeouts.Recovery == 0 {
 		m.Derived.RecoveryTimeout = timeout
 	}
-	m.Software = r.programs.software()
-	m.Optional = r.optional
-	if r.deterministic() { // see finishManifest
-		r.manifest = m
-	} else if !reflect.DeepEqual(m, r.manifest) {
-		r.manifest = m
-		r.aside(func(context.Context) { err = history.WriteManifest(r.Dir, m) })
+	m.Software = d.programs.software()
+	m.Optional = d.clients.optional
+	isDue := !t.deterministic() && !reflect.DeepEqual(m, f.current) // see finish
+	f.current = m
+	if isDue {
+		d.aside(func(context.Context) { err = f.write() })
 	}
 	return err
+}
+
+// finish completes the file and the manifest of a run that has ended. That of a deterministic run is not updated earlier,
+// because the addresses of objects, and so the history, would depend on texts such as the reproduce command.
+func (f *manifestFile) finish(recorded *history.Run, measured *measurements) error {
+	// To earlier releases every exit is a crash, and they do not know rival leaders, so they must not read such a run.
+	isNewEvent := func(e history.Event) bool { return mayBeAllowed(e) || e.Type == leadership.RivalsEvent }
+	hasNewEvents := slices.ContainsFunc(recorded.Events, isNewEvent)
+	if hasNewEvents {
+		f.current.Version = fileversion.SupervisedTrial
+		recorded.Manifest.Version = fileversion.SupervisedTrial
+	}
+	if measured.expensive { // The rate may have been lowered after the last update.
+		f.current.RatePerSecond = measured.rate
+		f.current.Derived.Expensive = true
+	}
+	switch {
+	case f.trial.deterministic():
+		if f.current.Request != nil {
+			f.current.Request.Events = digest(recorded.Events)
+		}
+		recorded.Manifest = f.current
+	case !hasNewEvents:
+		return nil
+	}
+	return f.write()
 }

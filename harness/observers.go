@@ -24,14 +24,14 @@ const (
 )
 
 // heartbeat returns the observations of the workload, or nil if the trial has none.
-func (t *Trial) heartbeat() *heartbeat.Plan {
-	if t.aging.Ages || t.idlesDuringSteps() {
+func (t *trialPlan) heartbeat() *heartbeat.Plan {
+	if t.args.Aging.Ages || t.idlesDuringSteps() {
 		return nil
 	}
 	return heartbeat.For(t.Workload)
 }
 
-func (t *Trial) defaultConcurrency() int {
+func (t *trialPlan) defaultConcurrency() int {
 	if t.idlesDuringSteps() {
 		return len(t.layout.serving)
 	}
@@ -42,16 +42,16 @@ func (t *Trial) defaultConcurrency() int {
 }
 
 // observerCount returns how many of the workers, the last ones, are observers.
-func (t *Trial) observerCount() int {
+func (t *trialPlan) observerCount() int {
 	if t.heartbeat() == nil {
 		return 0
 	}
 	return observer.Among(t.Concurrency/len(t.layout.serving)) * len(t.layout.serving)
 }
 
-// newObservers returns the trial's observers, or nil if it has none.
-func (t *Trial) newObservers(l *clientload.Load, unread *settle.Unread) *observer.Observers {
-	count, slots := t.observerCount()-t.idleObservers, len(t.layout.serving)
+// newObservers returns the trial's observers besides the idle ones, or nil if it has none.
+func (t *trialPlan) newObservers(l *clientload.Load, unread *settle.Unread, idle int) *observer.Observers {
+	count, slots := t.observerCount()-idle, len(t.layout.serving)
 	if count == 0 {
 		return nil
 	}
@@ -92,8 +92,8 @@ func rateBeside(observers *observer.Observers, rate float64, now time.Duration) 
 }
 
 // leavesKeysUnread reports whether the claim lets replicas lag, and expects them to catch up.
-func (t *Trial) leavesKeysUnread() bool {
-	claim := t.policy()
+func (t *trialPlan) leavesKeysUnread() bool {
+	claim := t.policy
 	_, replayed := t.Workload.(again)
 	catchesUp := claim.Needs(guarantee.UnreadKeys) || claim.Forbids(anomaly.LostCommit)
 	return catchesUp && !replayed && !t.idlesDuringSteps() && t.Nodes > 1 && workloadtable.Of(t.Workload.Name()).HasRegisters() && claim.Allows(anomaly.StaleRead)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/leading"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
@@ -20,44 +21,54 @@ const minWatchTimeout = time.Second
 func (t Target) listsLeaders() bool { return t.Leaderships != nil || t.Leaders != nil }
 
 // validateOneLeader refuses a claim about leaders that the trial could not check.
-func (t *Trial) validateOneLeader() error {
-	if t.policy().Needs(guarantee.Leaders) && !t.Target.listsLeaders() && t.Target.Probe.Read == nil {
+func (t *trialPlan) validateOneLeader() error {
+	if t.policy.Needs(guarantee.Leaders) && !t.Target.listsLeaders() && t.Target.Probe.Read == nil {
 		return fmt.Errorf(`trial: %s claims "one leader", which needs a leader query or a probe that asks each node`, t.Target)
 	}
 	return nil
 }
 
-// watchLeaders records who leads until r.stopLeaders is called, if the claim needs that, or if nothing else shows that
-// the system works.
-func (r *run) watchLeaders(ctx context.Context) {
-	r.stopLeaders = func() {}
-	if !r.policy().Needs(guarantee.Leaders) && (!r.isUnloaded() || !r.Target.listsLeaders()) {
-		return
+// A leaderWatch records who leads during a trial.
+type leaderWatch struct {
+	watcher *leading.Watcher // nil if the trial does not need that
+	stop    func()           // may be called again
+	load    *clientload.Load
+	waits   *waits
+}
+
+// watchLeaders starts a watch if the claim needs it, or if nothing else shows that the system works.
+func (d *deployment) watchLeaders(ctx context.Context, load *clientload.Load) *leaderWatch {
+	t := d.trial
+	w := &leaderWatch{stop: func() {}, load: load, waits: d.waits}
+	onlySignOfLife := t.isUnloaded() && t.Target.listsLeaders()
+	if !t.policy.Needs(guarantee.Leaders) && !onlySignOfLife {
+		return w
 	}
-	r.leading = &leading.Watcher{
-		Ask: r.askOneNode, Timeout: r.watchTimeout(), Running: r.members.Running, Restarted: r.load.Situation.Restarted,
-		Topology: r.layout.Topology, Recorder: r.recorder, Bound: r.policy().Bound(guarantee.Leaders),
+	w.watcher = &leading.Watcher{
+		Ask: d.askOneNode, Timeout: d.watchTimeout(), Running: d.members.Running, Restarted: load.Situation.Restarted,
+		Topology: t.layout.Topology, Recorder: load.Recorder, Bound: t.policy.Bound(guarantee.Leaders),
 	}
-	r.stopLeaders = r.leading.Start(ctx, slices.Concat(r.members.Tested(), r.members.Spares()))
+	w.stop = w.watcher.Start(ctx, slices.Concat(d.members.Tested(), d.members.Spares()))
+	return w
 }
 
 // watchTimeout returns the usual limit for the question whether a node leads.
-func (r *run) watchTimeout() time.Duration {
+func (d *deployment) watchTimeout() time.Duration {
 	switch {
-	case !r.Target.listsLeaders():
-		return r.probeTimeout()
-	case r.leaders != nil:
-		return max(minWatchTimeout, r.Timeouts.Leader, r.leaders.slow)
+	case !d.trial.Target.listsLeaders():
+		return d.waits.probe()
+	case d.leaders != nil:
+		return max(minWatchTimeout, d.trial.Timeouts.Leader, d.leaders.slow)
 	}
-	return max(minWatchTimeout, r.Timeouts.Leader)
+	return max(minWatchTimeout, d.trial.Timeouts.Leader)
 }
 
 // askOneNode returns the node's claims. Asking each node by itself gives each answer a time of its own.
-func (r *run) askOneNode(ctx context.Context, node cluster.Node) ([]pacing.Leadership, error) {
-	if !r.Target.listsLeaders() {
-		return r.sampler.Leaderships(ctx, node)
+func (d *deployment) askOneNode(ctx context.Context, node cluster.Node) ([]pacing.Leadership, error) {
+	if !d.trial.Target.listsLeaders() {
+		return d.sampler.Leaderships(ctx, node)
 	}
-	return guard.Call(ctx, r.guard, "the target's Leaders", targetLeaders{&r.Target, someNodes{r.members, []cluster.Node{node}}, r.guard}.listClaims)
+	return guard.Call(ctx, d.guard, "the target's Leaders", targetLeaders{&d.trial.Target, someNodes{d.members, []cluster.Node{node}}, d.guard}.listClaims)
 }
 
 // A someNodes is a cluster that lists only some of its nodes.
@@ -69,23 +80,26 @@ type someNodes struct {
 func (c someNodes) Nodes() []cluster.Node   { return slices.Clone(c.nodes) }
 func (c someNodes) Unwrap() cluster.Cluster { return c.Cluster }
 
-// awaitFirstLeader returns an error if leaders are watched and there is none.
-func (r *run) awaitFirstLeader(ctx context.Context) error {
-	if r.leading == nil {
+// awaitFirst returns an error if leaders are watched and there is none.
+func (w *leaderWatch) awaitFirst(ctx context.Context) error {
+	if w.watcher == nil {
 		return nil
 	}
-	return r.leading.AwaitFirst(ctx, r.recoveryTimeout())
+	return w.watcher.AwaitFirst(ctx, w.waits.recovery())
 }
 
-// awaitOneLeader ends the watch. A deposed leader may say that it leads for as long as the bound, so only a later answer counts.
-func (r *run) awaitOneLeader(ctx context.Context) {
-	defer r.stopLeaders()
-	if r.leading == nil || r.recovery.Failed() {
+// end waits for a single leader after the faults that were healed at the given time, unless the system has not
+// recovered. A deposed leader may say that it leads for as long as the bound, so only a later answer counts.
+func (w *leaderWatch) end(ctx context.Context, healed time.Duration, recovered bool) {
+	defer w.stop()
+	if w.watcher == nil || !recovered {
 		return
 	}
-	since, bound := r.recorder.Now(), r.limits().Outlasted(guarantee.Leaders)
-	if healed := r.load.Situation.LastHealed(); healed > 0 && r.limits().Affords(bound) {
-		since = max(since, healed+bound)
+	waits := w.waits.limits()
+	since := w.load.Recorder.Now()
+	bound := waits.Outlasted(guarantee.Leaders)
+	if lastHealed := w.load.Situation.LastHealed(); lastHealed > 0 && waits.Affords(bound) {
+		since = max(since, lastHealed+bound)
 	}
-	r.leading.AwaitOne(ctx, r.healed, since, r.recoveryTimeout(), r.limits())
+	w.watcher.AwaitOne(ctx, healed, since, w.waits.recovery(), waits)
 }

@@ -34,32 +34,18 @@ type ownWrites struct {
 // warmUpWithWrites limits a warm-up that ends when the workers have made their writes.
 const warmUpWithWrites = 10 * time.Second
 
-// execute runs the trial, and a scenario again if the run calls for other writes.
-func (t *Trial) execute(ctx context.Context) (_ *history.Run, _ checker.Result, left, err error) {
-	foreign, _ := os.ReadDir(t.Dir) // An error will also keep the run from starting.
-	for {
-		planned, r := *t, newRun(t)
-		recorded, result, left, err := r.execute(ctx)
-		if err != nil || left != nil {
-			return recorded, result, left, err
-		}
-		next, again, left := planned.reviseOwnWrites(ctx, r.writable, recorded, result)
-		if !again || left != nil {
-			return recorded, result, left, nil
-		}
-		*t = planned
-		t.ownWrites = next
-		if next.when == drivers.WritesAroundSteps {
+// withOwnWrites returns the plan of a scenario's next attempt.
+func (t *trialPlan) withOwnWrites(writes ownWrites) *trialPlan {
+	return t.derive(func(t *trialPlan) {
+		t.ownWrites = writes
+		if writes.when == drivers.WritesAroundSteps {
 			t.Quiet = max(t.Quiet, warmUpWithWrites)
 		}
-		if err := t.discardAttempt(foreign); err != nil {
-			return &history.Run{Dir: t.Dir}, checker.Result{}, nil, fmt.Errorf("remove the files of the scenario's earlier run: %w", err)
-		}
-	}
+	})
 }
 
 // reviseOwnWrites returns the writes for another attempt, if one is needed. Left reports what could not be removed of a cluster.
-func (t *Trial) reviseOwnWrites(ctx context.Context, after *writable, run *history.Run, result checker.Result) (_ ownWrites, again bool, left error) {
+func (t *trialPlan) reviseOwnWrites(ctx context.Context, after *writable, run *history.Run, result checker.Result) (_ ownWrites, again bool, left error) {
 	unrecovered := xslices.Count(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.NoRecovery })
 	if t.ownWrites.when == drivers.WritesAroundSteps {
 		if stepsSucceeded(run) || unrecovered > 0 {
@@ -76,7 +62,9 @@ func (t *Trial) reviseOwnWrites(ctx context.Context, after *writable, run *histo
 	if result.AsClaimed != checker.AsClaimed && !onlyRefusals {
 		return ownWrites{}, false, nil
 	}
-	if accepting, known := t.recallAcceptingAtStart(); known && !onlyRefusals && accepting <= after.accepting {
+	atStart, known := t.recallAcceptingAtStart()
+	lostNoWriter := known && atStart <= after.accepting
+	if lostNoWriter && !onlyRefusals {
 		return ownWrites{}, false, nil
 	}
 	t.tell("%s accepted no write after the steps; trying writes on a fresh cluster …", strings.Join(after.refusing, " and "))
@@ -104,8 +92,8 @@ func stepsSucceeded(run *history.Run) bool {
 }
 
 // discardAttempt removes all that a run has added to its directory.
-func (t *Trial) discardAttempt(foreign []os.DirEntry) error {
-	t.inspection.Reset()
+func (t *trialPlan) discardAttempt(foreign []os.DirEntry) error {
+	t.args.Inspection.Reset()
 	t.clearLogs()
 	entries, err := os.ReadDir(t.Dir)
 	for _, entry := range entries {

@@ -2,7 +2,6 @@ package harness
 
 import (
 	"context"
-	"github.com/rashomon-io/rashomon/harness/internal/leading"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
+	"github.com/rashomon-io/rashomon/harness/internal/leading"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
@@ -19,9 +19,9 @@ import (
 
 // A faultPacer passes events to package pacing, which makes the decisions, and acts on them.
 type faultPacer struct {
-	trial           *Trial
+	trial           *trialPlan
 	load            *clientload.Load
-	plannedQuiet    time.Duration        // before the warm-up
+	measured        *measurements
 	recoveryTimeout func() time.Duration // nil if the user has limited the waits
 	leaders         *leaderQuery         // nil if the system has no leader
 	recovery        *recovery.Waiter
@@ -42,17 +42,17 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) 
 		extends, allowance = false, 0
 	}
 	var bound, overlap time.Duration
-	if p.trial.policy().Needs(guarantee.Leaders) {
+	if p.trial.policy.Needs(guarantee.Leaders) {
 		overlap = p.trial.limits().Outlasted(guarantee.Leaders) + overlapMargin
 	}
-	if p.trial.policy().Available() == "" {
+	if p.trial.policy.Available() == "" {
 		bound = p.trial.limits().Outlasted(guarantee.LongFault)
 	}
 	pacer := pacing.New(pacing.Config{
 		Began: began, Ledger: p.recovery.Ledger, Extends: extends, Allowance: allowance, Undecided: p.recovery.Undecided, Bound: bound,
 		Overlap: overlap, Led: s.led,
 		Limit: p.trial.failoverTimeout(), LimitText: p.trial.describeTimeout("Failover", p.trial.failoverTimeout()),
-		Recovery: p.recoveryTimeout, Timeout: p.trial.Timeout, Waits: p.trial.Waits, Kinds: s.kinds(),
+		Recovery: p.recoveryTimeout, Timeout: p.measured.timeout, Waits: p.trial.Waits, Kinds: s.kinds(),
 		Stateless: p.trial.frontNodes(), HasLeader: p.leaders != nil, NoFailover: p.trial.Target.NoFailover,
 		Cuts: slices.Contains(p.trial.needs(), cluster.CutFault), Observe: !p.trial.isVirtual(),
 	})
@@ -74,33 +74,6 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) 
 func (p *faultPacer) inform(o *history.Operation) {
 	if pacer := p.current.Load(); pacer != nil {
 		p.recordAll(pacer.Completed(o))
-	}
-}
-
-// sparesOperations reports whether the trial avoids operations that are unlikely to show anything. That pays where
-// the simulation traces every system call, but would bias the figures of a comparison.
-func (r *run) sparesOperations() bool {
-	return r.programs.traced.Load() && !r.hasCases() && r.hasClients()
-}
-
-// focusesLoad reports whether the load is concentrated around the faults. It stays even if a rate or a number
-// of operations was asked for.
-func (r *run) focusesLoad() bool {
-	return r.sparesOperations() && r.automatic.rate && r.Operations == 0 && len(r.needs()) > 0
-}
-
-// limitExpense lowers the default rate if the nodes are expensive to simulate. It uses no timer, which would
-// change the trials of all other systems.
-func (r *run) limitExpense() {
-	simulation, ok := cluster.As[interface{ Work() time.Duration }](r.members)
-	if !ok || !r.automatic.rate || !r.hasClients() || simulation.Work() == 0 {
-		return
-	}
-	now := r.recorder.Now()
-	if expense := r.load.Calibration.Afford(now, simulation.Work()); expense > 0 {
-		r.Rate = r.load.Calibration.Rate()
-		r.manifest.RatePerSecond, r.manifest.Derived.Expensive = r.Rate, true
-		r.tell("the system is expensive to simulate (an estimated %.1f s of CPU time for each second); using a rate of %g operations/s from %.1f s on", expense, r.Rate, now.Seconds())
 	}
 }
 
@@ -210,13 +183,13 @@ type Timing struct {
 func (p *faultPacer) timing() Timing {
 	var timing Timing
 	if p.trial.automatic.timeout {
-		timing.Timeout = p.trial.Timeout
+		timing.Timeout = p.measured.timeout
 	}
 	if p.trial.automatic.rate {
-		timing.Rate = p.trial.Rate
+		timing.Rate = p.measured.rate
 	}
-	if p.trial.Quiet != p.plannedQuiet {
-		timing.Quiet = p.trial.Quiet
+	if p.measured.quiet != p.trial.Quiet {
+		timing.Quiet = p.measured.quiet
 	}
 	if pacer := p.current.Load(); pacer != nil {
 		if waits, adapted := pacer.Waits(); adapted {

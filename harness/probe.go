@@ -55,10 +55,6 @@ func (p Probe) validate() error {
 	return nil
 }
 
-func (t *Trial) probeTimeout() time.Duration {
-	return max(minProbeTimeout, t.Timeout, t.Timeouts.Leader)
-}
-
 // sampler returns nil if the target has no probe. The caller sets the sampler's clock.
 func (p Probe) sampler(members *membership.Cluster, g *guard.Guard, timeout time.Duration) *probing.Sampler {
 	if p.Read == nil {

@@ -22,7 +22,7 @@ import (
 
 // programs installs and builds what the nodes run.
 type programs struct {
-	trial      *Trial
+	trial      *trialPlan
 	guard      *guard.Guard
 	aside      func(func(context.Context)) // calls a function in real time
 	members    *membership.Cluster

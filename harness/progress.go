@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
@@ -25,12 +26,12 @@ func (c *progressClock) start() (stop func()) {
 
 // showProgress describes the load until stop is called. The lines are made in the trial's own time, whether or not
 // they are shown.
-func (r *run) showProgress() (stop func()) {
-	describe := r.load.Progress(r.Target, len(r.needs()) > 0)
+func (s *site) showProgress(load *clientload.Load) (stop func()) {
+	describe := load.Progress(s.trial.Target, len(s.trial.needs()) > 0)
 	shown := ""
-	return live.To(r.Progress).Show(func() string {
+	return live.To(s.trial.Progress).Show(func() string {
 		line := describe()
-		if !r.isVirtual() || r.progress.due.Swap(false) {
+		if !s.trial.isVirtual() || s.progress.due.Swap(false) {
 			shown = line
 		}
 		return shown

@@ -3,15 +3,12 @@ package harness
 import (
 	"cmp"
 	"context"
-	"errors"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/clientload"
-	"github.com/rashomon-io/rashomon/harness/internal/guard"
 )
 
 // partialCheckTimeout limits the check of an unfinished trial, for which a user or a deadline is waiting.
@@ -26,7 +23,7 @@ type partialCheck struct {
 	pack     bool
 }
 
-func (t *Trial) partialCheck() partialCheck {
+func (t *trialPlan) partialCheck() partialCheck {
 	return partialCheck{t.Dir, t.Workload, t.Options, t.Pack}
 }
 
@@ -62,7 +59,7 @@ func (c partialCheck) conclude(ctx context.Context) (recorded *history.Run, resu
 // wasCutShort reports whether a trial ended, with this result and error, before its history had been checked to the end.
 // The history of a client or workload that has proved to be broken is no evidence.
 func wasCutShort(ctx context.Context, result checker.Result, err error) bool {
-	if errors.As(err, new(*guard.Panic)) || errors.As(err, new(*clientload.UnkeyedError)) || errors.As(err, new(misconfigured)) {
+	if isBrokenTest(err) {
 		return false
 	}
 	return result.Verdict == "" || ctx.Err() != nil && result.AsClaimed == checker.Undecided

@@ -150,8 +150,8 @@ func TestAgedDataIsRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &store{}
 		trial := harness.Trial{Target: s.target(), World: &restartWorld{store: s}, Workload: workload, Nodes: 2, Concurrency: 2, Dir: t.TempDir()}
-		caller.ArgsOf(&trial).Aging = aging.Plan{Disks: disks, Ages: true, Until: 200}
-		if _, _, err := harness.Run(t.Context(), trial); !errors.Is(err, aging.ErrDone) {
+		args := caller.Args{Aging: aging.Plan{Disks: disks, Ages: true, Until: 200}}
+		if _, _, err := harness.Run(caller.WithArgs(t.Context(), args), trial); !errors.Is(err, aging.ErrDone) {
 			t.Fatal(err)
 		}
 	})
@@ -170,14 +170,13 @@ func TestAgedDataIsRead(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := &store{}
-				recorded, result := run(t, s, func(trial *harness.Trial) {
+				args := caller.Args{Aging: aging.Plan{Disks: filepath.Join(disks, "200")}, AgedBy: workload}
+				recorded, result := runIn(caller.WithArgs(t.Context(), args), t, s, func(trial *harness.Trial) {
 					brief(trial)
 					trial.World, trial.Nodes, trial.Age = &restartWorld{store: s, lost: c.lost}, 2, 200
 					trial.Target.Open = func(_ context.Context, _ cluster.Cluster, node cluster.Node) (harness.Client, error) {
 						return hidingClient{&storeClient{s, node}, c.hidden}, nil
 					}
-					args := caller.ArgsOf(trial)
-					args.Aging, args.AgedBy = aging.Plan{Disks: filepath.Join(disks, "200")}, workload
 				})
 				expectOutcome(t, recorded, result, c.want, c.says)
 			})

@@ -156,7 +156,8 @@ func (t Trial) replayEvents(path string, reissue bool) (Trial, error) {
 		return t, fmt.Errorf("replay: %w", err)
 	}
 	if filepath.Base(path) == history.NemesisFile {
-		t.replay = replaySource{fixcheck.RunDir(path), t.Nemesis}
+		t.replay.dir = fixcheck.RunDir(path)
+		t.replay.nemesis = t.Nemesis
 	}
 	if replayer, ok := t.Nemesis.(Replayer); ok {
 		if t.Nemesis, err = replayer.Replay(events); err != nil {
@@ -165,7 +166,7 @@ func (t Trial) replayEvents(path string, reissue bool) (Trial, error) {
 	} else if slices.ContainsFunc(events, func(e history.Event) bool { return e.Type == history.Inject }) {
 		return t, fmt.Errorf("replay: %s contains faults, but the trial's Nemesis cannot replay them; use nemesis.Schedule{}, or nemesis.With for custom faults", filepath.Dir(path))
 	}
-	t.replaysRestart = slices.ContainsFunc(events, func(e history.Event) bool { return e.Type == history.Restart })
+	t.replay.restarts = slices.ContainsFunc(events, func(e history.Event) bool { return e.Type == history.Restart })
 	if len(events) > 0 {
 		t.ReplayOf = path
 	}

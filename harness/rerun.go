@@ -67,7 +67,9 @@ func (t Trial) Rerun(dir string) (Trial, bool) {
 	rerun.adoptSettings(settings.Of(settings.InManifest(&was)))
 	settings.Copy(settings.InTrial(&rerun), settings.InRequest(request))
 	rerun.ReplayOf = ""
-	rerun.recordedAnomaly, rerun.replay = recordedAnomaly(dir), replaySource{dir, rerun.Nemesis}
+	rerun.replay.dir = dir
+	rerun.replay.nemesis = rerun.Nemesis
+	rerun.replay.anomaly = recordedAnomaly(dir)
 	return rerun, true
 }
 
@@ -77,7 +79,8 @@ func (t *Trial) adoptSettings(was settings.Values) {
 	options.Engine = cmp.Or(options.Engine, was.Engine)
 	settings.Copy(settings.InTrial(t), &was)
 	settings.Override(settings.InTrial(t), settings.InTrial(&Trial{Timeouts: timeouts}))
-	t.Options, t.Settings, t.automatic = options, t.declared(was.Settings), automatic{}
+	t.Options = options
+	t.Settings = t.declared(was.Settings)
 }
 
 // declared returns the settings that the target has. It may be another one than was recorded.
@@ -97,12 +100,12 @@ func (t *Trial) deterministic() bool {
 
 // request returns what Rerun needs beyond the manifest, or nil if the seed does not determine the
 // run. The trial must not have started.
-func (t *Trial) request() *history.Request {
+func (t *trialPlan) request() *history.Request {
 	if _, fixed := t.Workload.(again); fixed || t.ReplayOf != "" || !t.deterministic() {
 		return nil
 	}
 	request := &history.Request{Build: buildVersion(), NoNemesis: t.Nemesis == nil}
-	settings.Copy(settings.InRequest(request), settings.InTrial(t))
+	settings.Copy(settings.InRequest(request), settings.InTrial(&t.Trial))
 	if scheduler, ok := t.Nemesis.(Scheduler); ok {
 		request.Interval = scheduler.FaultInterval()
 	}
@@ -124,19 +127,6 @@ func warmCaches() {
 	for _, value := range []any{[]history.Event{{}}, &history.Event{}, &history.Manifest{}, &checker.Result{}} {
 		_, _ = json.Marshal(value) // only the side effect matters
 	}
-}
-
-// finishManifest writes the manifest of a deterministic run that has ended. Writing it earlier would
-// make the addresses of objects, and so the history, depend on texts such as the reproduce command.
-func (r *run) finishManifest(recorded *history.Run) error {
-	if !r.deterministic() {
-		return nil
-	}
-	if r.manifest.Request != nil {
-		r.manifest.Request.Events = digest(recorded.Events)
-	}
-	recorded.Manifest = r.manifest
-	return history.WriteManifest(r.Dir, r.manifest)
 }
 
 // digestOfEvents returns the digest of a run directory's events, or "" if they cannot be read.
@@ -194,25 +184,25 @@ func recordedAnomaly(dir string) string {
 }
 
 // replayedAnomaly returns the anomaly that the run which this trial replays has shown, if any.
-func (t *Trial) replayedAnomaly() string {
+func (t *trialPlan) replayedAnomaly() string {
 	if t.ReplayOf == "" {
-		return t.recordedAnomaly
+		return t.replay.anomaly
 	}
 	return recordedAnomaly(fixcheck.RunDir(t.ReplayOf))
 }
 
-// writePlan saves the faults and operations that a deterministic replay was given. What the replay
+// writeReplayed saves the faults and operations that a deterministic replay was given. What the replay
 // records differs from them by microseconds, so only the plan repeats it exactly.
-func (r *run) writePlan() error {
-	if r.ReplayOf == "" || !r.deterministic() {
+func (t *trialPlan) writeReplayed(manifest history.Manifest) error {
+	if t.ReplayOf == "" || !t.deterministic() {
 		return nil
 	}
-	events, err := os.ReadFile(r.ReplayOf)
+	events, err := os.ReadFile(t.ReplayOf)
 	if err != nil {
 		return err
 	}
-	plan, dir := &history.Run{Manifest: r.manifest}, filepath.Join(r.Dir, history.PlanDir)
-	if fixed, ok := r.Workload.(again); ok {
+	plan, dir := &history.Run{Manifest: manifest}, filepath.Join(t.Dir, history.PlanDir)
+	if fixed, ok := t.Workload.(again); ok {
 		plan.History = fixed.run.History
 	}
 	if err := history.WriteRun(dir, plan); err != nil {

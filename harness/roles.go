@@ -109,7 +109,7 @@ func (t Target) validateRoles() error {
 }
 
 // withRolePorts returns the services with the main port of each node whose role has its own.
-func (t *Trial) withRolePorts(services cluster.Services) cluster.Services {
+func (t *trialPlan) withRolePorts(services cluster.Services) cluster.Services {
 	hosts := map[string]cluster.Host{}
 	maps.Copy(hosts, services.Hosts)
 	for node, name := range t.layout.Roles {
@@ -161,7 +161,7 @@ func (r Role) ready(nodes []cluster.Node, ports []string) func(context.Context, 
 }
 
 // frontNodes returns the serving nodes of a system that has other groups behind them.
-func (t *Trial) frontNodes() []cluster.Node {
+func (t *trialPlan) frontNodes() []cluster.Node {
 	if len(t.layout.serving) == t.Nodes {
 		return nil
 	}

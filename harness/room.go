@@ -37,7 +37,8 @@ func (c *clients) fitObservers(ctx context.Context, sessions []*clientload.Sessi
 	sessions = append(sessions, make([]*clientload.Session, spare*nodes)...)
 	if limit, found := c.connectionLimit(ctx, sessions); found {
 		active := observer.Within(limit - clientsPerNode - spare)
-		t.idleObservers, kept = (observer.PerNode-active)*nodes, clientsPerNode*nodes
+		c.idleObservers = (observer.PerNode - active) * nodes
+		kept = clientsPerNode * nodes
 		t.tell("a node served only %d clients at once; using %d of the %d observers per node", limit, active, observer.PerNode)
 	}
 	for i := kept; i < len(sessions); i++ {

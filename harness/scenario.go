@@ -34,29 +34,36 @@ var errStepsEnded = errors.New("the scenario has ended")
 var costlyFaults = []cluster.Fault{cluster.ClockFault, cluster.DiskFault, cluster.AddressFault}
 
 // idlesDuringSteps reports whether the trial is a scenario without a load beside its steps.
-func (t *Trial) idlesDuringSteps() bool {
+func (t *trialPlan) idlesDuringSteps() bool {
 	s, ok := t.Nemesis.(scenario)
 	return ok && s.Idles()
 }
 
 // prepareForSteps gives a simulated scenario all faults, because that costs nothing there.
-func (t *Trial) prepareForSteps(ctx context.Context) {
+func (t *resolver) prepareForSteps(ctx context.Context) {
 	if _, ok := t.Nemesis.(scenario); ok && t.isVirtual() {
 		t.prepared = xslices.Filter(costlyFaults, func(fault cluster.Fault) bool { return t.Supports(ctx, fault) == nil })
 	}
 }
 
-// playSteps runs a scenario on the stage.
-func (r *run) playSteps(ctx context.Context, s scenario, stage Stage) error {
-	stage.World = preparedWorld{stage.World, r.needs(), r.guard.Fail}
-	if s.Idles() {
-		stage.Serves = nil
+// steps returns the function that plays a scenario in place of its Play method.
+func (r *run) steps(s scenario) func(context.Context, Stage) error {
+	prepared := r.trial.needs()
+	controls := drivers.Controls{Do: r.load.Do, Follow: r.followLogs, Prepared: prepared}
+	if r.drivers != nil {
+		controls.Run = r.drivers.Play
 	}
-	return s.PlayWith(ctx, stage, drivers.Controls{Run: r.drivers.Play, Do: r.load.Do, Follow: r.followLogs, Prepared: r.needs()})
+	return func(ctx context.Context, stage Stage) error {
+		stage.World = preparedWorld{stage.World, prepared, r.guard.Fail}
+		if s.Idles() {
+			stage.Serves = nil
+		}
+		return s.PlayWith(ctx, stage, controls)
+	}
 }
 
 // followLogs implements Controls.Follow.
-func (r *run) followLogs(ctx context.Context, visit func(cluster.Node, string)) (stop func()) {
+func (d *deployment) followLogs(ctx context.Context, visit func(cluster.Node, string)) (stop func()) {
 	opened, polls := make(chan struct{}), 0
 	announce := sync.OnceFunc(func() { close(opened) })
 	nodes := func() []cluster.Node {
@@ -64,11 +71,11 @@ func (r *run) followLogs(ctx context.Context, visit func(cluster.Node, string)) 
 		if polls > 1 { // The first poll has opened the logs.
 			announce()
 		}
-		return r.members.Nodes()
+		return d.members.Nodes()
 	}
 	stop = concurrently.Start(ctx, func(ctx context.Context) {
 		defer announce()
-		logsIn(r.files).Follow(ctx, nodes, r.logWrites(), visit)
+		logsIn(d.files).Follow(ctx, nodes, d.logWrites(), visit)
 	})
 	<-opened
 	return stop
@@ -97,19 +104,18 @@ func (u unprepared) Error() string {
 	return fmt.Sprintf("the cluster was not built for %s faults", u.fault)
 }
 
-// prepareFor reports whether err calls for another attempt, and then adds the fault and removes the first attempt's files.
-func (t *Trial) prepareFor(err error) bool {
+// prepareFor returns the plan with a further fault, if err calls for that. It then removes the last attempt's files.
+func (t *trialPlan) prepareFor(err error) (next *trialPlan, again bool) {
 	lack, found := errors.AsType[unprepared](err)
 	if !found {
-		return false
+		return t, false
 	}
 	t.tell("starting the scenario again, because %v", lack)
-	t.prepared = append(t.prepared, lack.fault)
 	t.clearLogs()
 	for _, name := range []string{history.HistoryFile, history.NemesisFile} {
 		if err := os.Remove(filepath.Join(t.Dir, name)); err != nil {
 			t.tell("%v", err)
 		}
 	}
-	return true
+	return t.derive(func(t *trialPlan) { t.prepared = append(slices.Clip(t.prepared), lack.fault) }), true
 }

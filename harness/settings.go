@@ -63,8 +63,11 @@ func (t Target) ResolveSettings(chosen map[string]string) (map[string]string, er
 	return values, nil
 }
 
-// completeSettings validates Settings and SyncTime, and adds the default of each missing setting.
-func (t *Trial) completeSettings() (err error) {
+// resolveSettings validates ValueSize, SyncTime and Settings, and adds the default of each missing setting.
+func (t *resolver) resolveSettings() (err error) {
+	if _, err := NewValueCodec(t.ValueSize); err != nil {
+		return fmt.Errorf("trial: %w", err)
+	}
 	if t.SyncTime < 0 || t.SyncTime > MaxSyncTime {
 		return fmt.Errorf("trial: invalid sync time %v (want a positive duration of at most %v)", t.SyncTime, MaxSyncTime)
 	}
@@ -76,10 +79,10 @@ func (t *Trial) completeSettings() (err error) {
 }
 
 // selectSettings restores the defaults of the unusual settings that an inspected replay leaves out.
-func (t *Trial) selectSettings() {
-	keeps := t.inspection.KeepsSetting
+func (t *resolver) selectSettings() {
+	keeps := t.args.Inspection.KeepsSetting
 	if t.Age > 0 && !keeps("age", "disks that had stored "+plural.Count(t.Age, "write")) {
-		t.Age, t.aging = 0, aging.Plan{}
+		t.Age, t.args.Aging = 0, aging.Plan{}
 	}
 	if t.ValueSize > 0 && !keeps("value-size", "values of "+plural.Count(t.ValueSize, "byte")) && t.Age == 0 { // old disks have that size
 		t.ValueSize = 0

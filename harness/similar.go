@@ -21,10 +21,12 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
-// A replaySource is the run that a trial replays, and the trial's nemesis from before it became a replay.
+// A replaySource is what a trial knows about the run that it replays.
 type replaySource struct {
-	dir     string
-	nemesis Nemesis
+	dir      string
+	nemesis  Nemesis // the trial's, from before it became a replay
+	anomaly  string  // that the run has shown, if Rerun repeats it
+	restarts bool    // whether the replayed events include a history.Restart
 }
 
 // vary returns the exact replay of a run, its replay with another seed, or a trial that draws its faults again.
@@ -53,9 +55,9 @@ func (t Trial) vary(v settings.Values) (_ Trial, err error) {
 }
 
 // serve is Check in a worker process. The assigned call runs the trial that a pool sends, and ends the process.
-func serve(t testing.TB, trial Trial, assigned *caller.Assignment) (earlier checker.Result) {
-	if call := caller.ArgsOf(&trial).Call; !assigned.Is(call) {
-		assigned.Result(call, &earlier)
+func serve(t testing.TB, trial Trial, args caller.Args, assigned *caller.Assignment) (earlier checker.Result) {
+	if !assigned.Is(args.Call) {
+		assigned.Result(args.Call, &earlier)
 		return earlier
 	}
 	err := pool.Receive(t.Context(), os.Stdin, os.Stdout, func(ctx context.Context, order pool.Order) (checker.Result, error) {
@@ -72,10 +74,12 @@ func serve(t testing.TB, trial Trial, assigned *caller.Assignment) (earlier chec
 		if err != nil {
 			return checker.Result{}, err
 		}
-		inspection := inspect.NewSession(described.Inspection)
-		varied.Dir, varied.Report, varied.Progress, caller.ArgsOf(&varied).Inspection = order.Dir, nil, nil, inspection
-		_, result, err := Run(ctx, varied)
-		return result, errors.Join(err, inspection.Save(order.Dir))
+		varied.Dir = order.Dir
+		varied.Report = nil
+		varied.Progress = nil
+		args.Inspection = inspect.NewSession(described.Inspection)
+		_, result, err := resolveAndRun(ctx, varied, args)
+		return result, errors.Join(err, args.Inspection.Save(order.Dir))
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +90,7 @@ func serve(t testing.TB, trial Trial, assigned *caller.Assignment) (earlier chec
 
 // checkFix follows a replay that has passed. It runs similar runs in this process, and returns the summary
 // that replaces the replay's.
-func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary {
+func checkFix(t testing.TB, replay Trial, args caller.Args, brief summary.Summary) summary.Summary {
 	t.Helper()
 	dir := replay.replay.dir
 	before, err := fixcheck.Read(dir)
@@ -114,7 +118,7 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 		if err != nil {
 			return fixcheck.Outcome{Err: err, Release: func(bool) {}}
 		}
-		run, result, err := Run(t.Context(), trial)
+		run, result, err := resolveAndRun(t.Context(), trial, args)
 		manifest, _ := history.ReadManifest(trial.Dir) // without one, there is no violation either
 		outcome := fixcheck.OutcomeOf(result, manifest, before.Only, err)
 		outcome.Release = func(keep bool) {
@@ -144,9 +148,9 @@ func checkFix(t testing.TB, replay Trial, brief summary.Summary) summary.Summary
 		},
 	}
 	ctx := t.Context()
-	if !replay.deadline.IsZero() { // An undecided check may use the time until then.
+	if !args.Deadline.IsZero() { // An undecided check may use the time until then.
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, replay.deadline)
+		ctx, cancel = context.WithDeadline(ctx, args.Deadline)
 		defer cancel()
 	}
 	check := runner.Check(ctx, before, before.Best().TestRuns(), history.Never)

@@ -12,17 +12,13 @@ import (
 
 // saveStacks saves the stack traces of real nodes that seem to hang. It may end their processes. A simulated node's come
 // from a replay instead.
-func (r *run) saveStacks(ctx context.Context) evidence.Stacks {
-	if r.isVirtual() || r.isShared() || ctx.Err() != nil || !r.limits().Fits(evidence.StacksBudget, limits.ForCheck) {
+func (d *deployment) saveStacks(ctx context.Context) evidence.Stacks {
+	ownsRealNodes := !d.trial.isVirtual() && !d.trial.isShared()
+	if !ownsRealNodes || ctx.Err() != nil || !d.waits.limits().Fits(evidence.StacksBudget, limits.ForCheck) {
 		return nil
 	}
-	r.watch.end()
-	return evidence.SaveStacks(ctx, r.members, filepath.Join(r.files, history.LogsDir))
-}
-
-// seemsToHang reports whether some nodes have not served or not caught up in time.
-func (r *run) seemsToHang(catchUp *history.CatchUp) bool {
-	return r.recovery.Failed() || catchUp != nil && len(catchUp.Behind) > 0
+	d.watch.end()
+	return evidence.SaveStacks(ctx, d.members, filepath.Join(d.files, history.LogsDir))
 }
 
 // errNotReady is wrapped by the error of a cluster that has not become ready in time.

@@ -15,13 +15,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
 )
 
 // A starter brings up the cluster of a trial.
 type starter struct {
-	trial   *Trial
+	trial   *trialPlan
 	files   string // the run directory
 	members *membership.Cluster
 	guard   *guard.Guard
@@ -111,7 +110,7 @@ func (s *starter) startError(starting context.Context, err error) error {
 	}
 	logs := filepath.Join(s.trial.Dir, history.LogsDir)
 	clientLogs, _ := filepath.Glob(filepath.Join(logs, "client-*.log"))
-	if !caller.ArgsOf(s.trial).Temporary && (len(clientLogs) > 0 || !logsIn(s.trial.Dir).Empty()) {
+	if !s.trial.args.Temporary && (len(clientLogs) > 0 || !logsIn(s.trial.Dir).Empty()) {
 		err = fmt.Errorf("%w; see %s", err, logs)
 	}
 	return fmt.Errorf("start %s: %w", s.trial.Target, err)

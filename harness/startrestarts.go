@@ -50,7 +50,7 @@ func (s *startRestarts) allow(ctx context.Context) {
 }
 
 // limit returns how often a node that has exited may be restarted. The caller holds s.mu.
-func (s *startRestarts) limit(trial *Trial, node cluster.Node, daemonized bool) int {
+func (s *startRestarts) limit(trial *trialPlan, node cluster.Node, daemonized bool) int {
 	mayRun := func(node cluster.Node) bool { return len(s.exits[node]) < hopelessRestarts }
 	switch {
 	case trial.Target.StartRestarts != 0:

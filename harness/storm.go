@@ -34,18 +34,16 @@ func stormOf(ctx context.Context) (storm, bool) { return errors.AsType[storm](co
 // recordStorm completes the events of a trial that a storm has canceled, so that it can be checked,
 // replayed and shrunk. The remaining phases have no operations. The recovery phase keeps its length,
 // which leaves time for a storm that grows more slowly in a smaller run.
-func (r *run) recordStorm(s storm) error {
-	r.watch.end() // the world has cut all links, so a crash would prove nothing
-	at := max(r.recorder.Now()-time.Since(s.at), 1)
-	r.recorder.Event(history.Event{Type: history.Storm, Time: at, Nodes: s.nodes, Detail: s.description})
-	r.tell("stopped at %.1f s: %v", at.Seconds(), s)
+func (c *course) recordStorm(s storm, recovery time.Duration) {
+	at := max(c.now()-time.Since(s.at), 1)
+	c.recorder.Event(history.Event{Type: history.Storm, Time: at, Nodes: s.nodes, Detail: s.description})
+	c.logf("stopped at %.1f s: %v", at.Seconds(), s)
 	phases := []history.Phase{history.Quiet, history.Faults, history.Recovery, history.Final}
-	for _, phase := range phases[slices.Index(phases, r.phase)+1:] {
+	for _, phase := range phases[slices.Index(phases, c.phase)+1:] {
 		if phase == history.Final {
-			time.Sleep(r.Recovery)
+			time.Sleep(recovery)
 		}
 		time.Sleep(time.Millisecond) // a replay takes a length of zero for the default
-		r.begin(phase)
+		c.begin(phase)
 	}
-	return r.updateManifest()
 }

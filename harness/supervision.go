@@ -1,21 +1,19 @@
 package harness
 
 import (
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"maps"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/supervise"
-	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // needsOf returns the nodes that a node depends on, directly or through others.
-func (t *Trial) needsOf(node cluster.Node) []cluster.Node {
+func (t *trialPlan) needsOf(node cluster.Node) []cluster.Node {
 	nodes, found := cluster.Names(len(t.layout.Roles)), []string{node}
 	for i := 0; i < len(found); i++ {
 		found = xslices.Distinct(slices.Concat(found, slices.Sorted(maps.Keys(t.Target.Services.After[found[i]]))))
@@ -63,29 +61,19 @@ func mayBeAllowed(exit history.Event) bool {
 }
 
 // useSupervisor puts the supervisor between the trial and the world's cluster.
-func (r *run) useSupervisor(s *supervise.Cluster) {
-	s.Cluster, s.Starter = r.members.Cluster, r.members.Cluster
-	if r.sampler != nil {
-		s.Starter = r.sampler.Notify(s.Starter)
+func (d *deployment) useSupervisor(s *supervise.Cluster) {
+	s.Cluster, s.Starter = d.members.Cluster, d.members.Cluster
+	if d.sampler != nil {
+		s.Starter = d.sampler.Notify(s.Starter)
 	}
-	s.Failed = func(node cluster.Node, err error) { r.watch.lost(node, "could not be restarted: "+err.Error()) }
-	r.members.Cluster = s
+	s.Failed = func(node cluster.Node, err error) { d.watch.lost(node, "could not be restarted: "+err.Error()) }
+	d.members.Cluster = s
 }
 
 // recordCrash records an exit. A node that is restarted gets as long to start as after a kill.
-func (r *run) recordCrash(exit history.Event) {
-	r.recorder.Event(exit)
+func (c *course) recordCrash(exit history.Event) {
+	c.recorder.Event(exit)
 	if exit.Mode == marks.Restarted {
-		r.load.Situation.Note(history.Event{Type: history.Restart, Nodes: exit.Nodes}, r.recorder.Now())
+		c.load.Situation.Note(history.Event{Type: history.Restart, Nodes: exit.Nodes}, c.recorder.Now())
 	}
-}
-
-// markSupervised keeps earlier releases, to which every exit is a crash, from reading a run with exits that may be allowed.
-// They do not know the event of rival leaders either.
-func (r *run) markSupervised(recorded *history.Run) error {
-	if !slices.ContainsFunc(recorded.Events, func(e history.Event) bool { return mayBeAllowed(e) || e.Type == leadership.RivalsEvent }) {
-		return nil
-	}
-	r.manifest.Version, recorded.Manifest.Version = fileversion.SupervisedTrial, fileversion.SupervisedTrial
-	return history.WriteManifest(r.Dir, r.manifest)
 }

@@ -11,13 +11,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
-	"github.com/rashomon-io/rashomon/harness/internal/probing"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/record/failover"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 // Timeouts limit how long the harness waits for the system.
@@ -64,12 +60,11 @@ const (
 type automatic struct{ timeout, rate, duration bool }
 
 // applyDefaults fills the zero fields from the target's Defaults and notes what is still open.
-// It may be called again.
-func (t *Trial) applyDefaults() error {
-	settings.Fill(settings.InTrial(t), settings.InDefaults(&t.Target.Defaults))
-	t.automatic.timeout = t.automatic.timeout || t.Timeout == 0
-	t.automatic.rate = t.automatic.rate || t.Rate == 0
-	t.automatic.duration = t.automatic.duration || t.Duration == 0
+func (t *resolver) applyDefaults() error {
+	settings.Fill(settings.InTrial(&t.Trial), settings.InDefaults(&t.Target.Defaults))
+	t.automatic.timeout = t.Timeout == 0
+	t.automatic.rate = t.Rate == 0
+	t.automatic.duration = t.Duration == 0
 
 	if o := t.Timeouts; min(o.Start, o.Ready, o.Leader, o.Failover, o.Recovery, o.Membership, o.Settle) < 0 {
 		return errors.New("trial: Timeouts must not be negative")
@@ -83,7 +78,7 @@ func (t *Trial) applyDefaults() error {
 }
 
 // faultsForClaim returns the nemesis and the length of the faults phase, adapted to the target's claim.
-func (t *Trial) faultsForClaim() (Nemesis, time.Duration) {
+func (t *trialPlan) faultsForClaim() (Nemesis, time.Duration) {
 	adaptable, ok := t.Nemesis.(interface {
 		ForClaim(history.Claim) (Nemesis, time.Duration)
 	})
@@ -99,64 +94,31 @@ func (t *Trial) faultsForClaim() (Nemesis, time.Duration) {
 	return t.Nemesis, cmp.Or(t.Duration, DefaultDuration)
 }
 
-// Longest returns an upper bound on the time that the trial spends on its phases and on waiting
-// for the system. It does not include installing the target or checking the history.
-func (t Trial) Longest() time.Duration {
-	_ = t.applyDefaults() // Run reports invalid settings
-	start, waits := t.startTimeout(), t.limits()
-	_, duration := t.faultsForClaim()
-	longest := 2*start + pacing.MaxWarmUp + t.Quiet + duration + t.Recovery + maxFinalTimeout
-	longest += pacing.MaxWaits*t.failoverTimeout() + limits.MaxSettleTimeouts*waits.Settle() + cmp.Or(t.Timeouts.Recovery, max(startupFactor*start, recoveryAttempts*t.Timeout)) + t.Timeouts.Membership
-	longest += 2*(waits.Outlasted(guarantee.CalmForBound)+waits.Outlasted(guarantee.OldUpdates)+waits.Outlasted(guarantee.FaultsApart)+waits.Outlasted(guarantee.LongFault)) + limits.ReplicaRetry
-	if waits.Claim.Needs(guarantee.LateEffects | guarantee.Leaders) {
-		longest += 3*(waits.CatchUp(true)+waits.Outlasted(guarantee.Leaders)) + 2*cmp.Or(t.Timeouts.Recovery, defaultRecoveryTimeout)
-	}
-	longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) // for one wait between the faults
-	if t.Target.Drivers != nil {                                // for the first load, for restarted nodes, and before a check is repeated
-		longest += 2*start + waits.Cache()
-	}
-	if t.restartsAtEnd() {
-		longest += cmp.Or(t.Timeouts.Recovery, startupFactor*start) + (limits.MaxSettleTimeouts+1)*waits.Settle()
-	}
-	if t.Target.Probe.Read != nil || t.Target.ReplicatedLog.Read != nil {
-		longest += probing.MaxTimeouts * cmp.Or(t.Timeouts.Recovery, defaultRecoveryTimeout)
-	}
-	return longest + xslices.Sum(t.Waits, func(wait history.Wait) time.Duration { return wait.Length })
-}
+// limits returns the limits of the trial's waits, as they are before the warm-up.
+func (t *trialPlan) limits() limits.Limits { return t.limitsWith(t.Timeout) }
 
-// limits returns the limits of the trial's waits. The warm-up may still change those that follow the client timeout.
-func (t *Trial) limits() limits.Limits {
+// limitsWith returns the limits that go with a client timeout.
+func (t *trialPlan) limitsWith(client time.Duration) limits.Limits {
+	const callsInFinalReads = 60 // A client timeout above one second lengthens the final operations.
 	return limits.Limits{
-		Requested: t.Timeouts, Claim: t.policy(), Virtual: t.isVirtual(), Deadline: t.deadline, Cutoff: caller.ArgsOf(t).Cutoff,
-		Start: t.startTimeout(), Client: t.Timeout, Final: t.finalTimeout(), Describe: t.describeTimeout,
+		Requested: t.Timeouts,
+		Claim:     t.policy,
+		Virtual:   t.isVirtual(),
+		Deadline:  t.args.Deadline,
+		Cutoff:    t.args.Cutoff,
+		Start:     t.startTimeout(),
+		Client:    client,
+		Final:     min(max(finalBudget, callsInFinalReads*client), maxFinalTimeout),
+		Describe:  t.describeTimeout,
 	}
 }
 
-func (t *Trial) startTimeout() time.Duration {
+func (t *trialPlan) startTimeout() time.Duration {
 	return cmp.Or(t.Timeouts.Start, max(defaultStartTimeout, healthCheckTime(t.Target.Services)))
 }
 
-func (t *Trial) failoverTimeout() time.Duration {
+func (t *trialPlan) failoverTimeout() time.Duration {
 	return cmp.Or(t.Timeouts.Failover, defaultFailoverTimeout)
-}
-
-// recoveryTimeout limits how long the system may take to serve. The default allows for TCP's backoff.
-func (r *run) recoveryTimeout() time.Duration {
-	var backoff time.Duration
-	if r.load != nil {
-		_, backoff = r.load.Situation.TCPResumed()
-	}
-	return r.inspection.RecoveryLimit(cmp.Or(r.Timeouts.Recovery, r.derivedRecoveryTimeout()+backoff))
-}
-
-// derivedRecoveryTimeout returns the default without the allowance for TCP. It outlasts a claimed bound on outages.
-func (r *run) derivedRecoveryTimeout() time.Duration {
-	return max(defaultRecoveryTimeout, startupFactor*r.startup, recoveryAttempts*r.Timeout, r.limits().Outlasted(guarantee.LongFault)*5/4)
-}
-
-// finalTimeout limits the final operations. It grows with a client timeout above one second.
-func (t *Trial) finalTimeout() time.Duration {
-	return min(max(finalBudget, 60*t.Timeout), maxFinalTimeout)
 }
 
 // healthCheckTime returns how long the health checks allow the services to start: the
@@ -184,10 +146,10 @@ func healthCheckTime(services cluster.Services) time.Duration {
 }
 
 // describeTimeout names a field of Timeouts, its value, and how the user can change it.
-func (t *Trial) describeTimeout(field string, value time.Duration) string {
+func (t *trialPlan) describeTimeout(field string, value time.Duration) string {
 	name := strings.ToLower(field)
 	setting := "--" + name + "-timeout, or Trial.Timeouts." + field
-	if caller.ArgsOf(t).OfSystem {
+	if t.args.OfSystem {
 		setting = "System.Timeouts." + field
 	} else if t.Target.File != "" {
 		setting = fmt.Sprintf("--%s-timeout, or %[1]s-timeout under trial: in the target file", name)

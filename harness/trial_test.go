@@ -21,6 +21,11 @@ import (
 // run runs a trial of the store in virtual time.
 func run(t *testing.T, s *store, change func(*harness.Trial)) (*history.Run, checker.Result) {
 	t.Helper()
+	return runIn(t.Context(), t, s, change)
+}
+
+func runIn(ctx context.Context, t *testing.T, s *store, change func(*harness.Trial)) (*history.Run, checker.Result) {
+	t.Helper()
 	trial := harness.Trial{
 		Target: s.target(), Workload: workloads.Register{}, Nodes: 3, Concurrency: 6, Rate: 300,
 		Quiet: time.Second, Duration: 3 * time.Second, Recovery: time.Second, Seed: 1,
@@ -29,7 +34,7 @@ func run(t *testing.T, s *store, change func(*harness.Trial)) (*history.Run, che
 	if change != nil {
 		change(&trial)
 	}
-	recorded, result, err := harness.Run(t.Context(), trial)
+	recorded, result, err := harness.Run(ctx, trial)
 	if err != nil {
 		t.Fatal(err)
 	}

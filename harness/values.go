@@ -133,7 +133,7 @@ func CheckValueSize(ctx context.Context, target Target, workload Workload, size 
 }
 
 // bind applies the trial's ValueSize to a new client and binds the workload to it.
-func (t *Trial) bind(client Client) (Invoke, error) {
+func (t *trialPlan) bind(client Client) (Invoke, error) {
 	if t.ValueSize != 0 {
 		err := errors.New("the client stores only integers (see harness.PayloadClient)")
 		if sized, ok := client.(PayloadClient); ok {

@@ -4,19 +4,18 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"io"
 	"path/filepath"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/service"
@@ -36,61 +35,75 @@ type writable struct {
 	refusing  []cluster.Node
 }
 
-// tryWritesAfterSteps sets r.writable in the first attempt at a scenario that has had faults, and whose workers were idle.
-func (r *run) tryWritesAfterSteps(ctx context.Context) {
-	if r.ownWrites.untested != "" {
-		r.recorder.Event(history.Event{Type: history.Trouble, Reason: r.ownWrites.untested})
-		return
+// A writeTest finds out which nodes accept writes after the steps of a scenario.
+type writeTest struct {
+	*deployment
+	load *clientload.Load
+}
+
+// afterSteps returns nil except in the first attempt at a scenario that has had faults, and whose workers were idle.
+func (w writeTest) afterSteps(ctx context.Context, healed time.Duration) *writable {
+	t := w.trial
+	if t.ownWrites.untested != "" {
+		w.load.Recorder.Event(history.Event{Type: history.Trouble, Reason: t.ownWrites.untested})
+		return nil
 	}
-	hasRegisters := r.idlesDuringSteps() && workloadtable.Of(r.Workload.Name()).HasRegisters()
-	hadFaults := r.load.Situation.LastHealed() > 0
-	if !hasRegisters || !hadFaults || r.isShared() || r.ownWrites.when != drivers.WritesAfterSteps {
-		return
+	hasRegisters := t.idlesDuringSteps() && workloadtable.Of(t.Workload.Name()).HasRegisters()
+	hadFaults := w.load.Situation.LastHealed() > 0
+	mayStartOver := !t.isShared() && t.ownWrites.when == drivers.WritesAfterSteps
+	if !hasRegisters || !hadFaults || !mayStartOver {
+		return nil
 	}
-	unproven := xslices.Filter(r.members.Serving(), func(node cluster.Node) bool {
-		return !r.load.Ledger.Served(service.Scope{Node: node, Group: service.Updates}, r.healed)
+	unproven := xslices.Filter(w.members.Serving(), func(node cluster.Node) bool {
+		return !w.load.Ledger.Served(service.Scope{Node: node, Group: service.Updates}, healed)
 	})
-	r.writable = r.tryWrites(ctx, unproven)
-	if r.load.LeaderOnly && r.writable.accepting > 0 {
-		r.writable = nil
-	} else if r.stepsMayHaveMadeReplicas() {
-		reason := fmt.Sprintf("whether %s should accept writes, because the scenario's own clients may have set up replication",
-			plural.And(r.writable.refusing))
-		r.recorder.Event(history.Event{Type: history.Trouble, Reason: reason})
-		r.writable = nil
+	found := w.tryWrites(ctx, unproven)
+	if w.load.LeaderOnly && found.accepting > 0 {
+		return nil
 	}
+	if t.stepsMayHaveMadeReplicas(found) {
+		reason := fmt.Sprintf("whether %s should accept writes, because the scenario's own clients may have set up replication",
+			plural.And(found.refusing))
+		w.load.Recorder.Event(history.Event{Type: history.Trouble, Reason: reason})
+		return nil
+	}
+	return found
 }
 
 // stepsMayHaveMadeReplicas reports whether some nodes accept writes, and unrecorded requests can have made the others their
 // replicas. A fresh cluster then says nothing about the roles. Servers in front of a dependency have none.
-func (r *run) stepsMayHaveMadeReplicas() bool {
-	hasPrimary := r.writable.accepting > 0 && len(r.writable.refusing) > 0
-	return hasPrimary && len(r.layout.Dependencies) == 0 && r.Nemesis.(scenario).HasOwnClients()
+func (t *trialPlan) stepsMayHaveMadeReplicas(after *writable) bool {
+	hasPrimary := after.accepting > 0 && len(after.refusing) > 0
+	return hasPrimary && len(t.layout.Dependencies) == 0 && t.Nemesis.(scenario).HasOwnClients()
 }
 
 // tryWrites writes at some of the serving nodes, of which the others are known to accept writes. It tries again for a while,
 // unless exactly one node accepts them, as a primary does.
-func (r *run) tryWrites(ctx context.Context, nodes []cluster.Node) *writable {
+func (d *deployment) tryWrites(ctx context.Context, nodes []cluster.Node) *writable {
 	for began := time.Now(); ; {
-		accepted := concurrently.Map(nodes, func(node cluster.Node) bool { return r.acceptsWrite(ctx, node) })
+		accepted := concurrently.Map(nodes, func(node cluster.Node) bool { return d.acceptsWrite(ctx, node) })
 		w := &writable{}
 		for i, node := range nodes {
 			if !accepted[i] {
 				w.refusing = append(w.refusing, node)
 			}
 		}
-		w.accepting, nodes = len(r.members.Serving())-len(w.refusing), w.refusing
-		if len(nodes) == 0 || w.accepting == 1 || time.Since(began) >= writePatience || !concurrently.Sleep(ctx, writePause) {
+		w.accepting = len(d.members.Serving()) - len(w.refusing)
+		if len(w.refusing) == 0 || w.accepting == 1 {
 			return w
 		}
+		if time.Since(began) >= writePatience || !concurrently.Sleep(ctx, writePause) {
+			return w
+		}
+		nodes = w.refusing
 	}
 }
 
 // acceptsWrite writes a key that nothing reads, so the write stays out of the history. A client that panics has no writes.
-func (r *run) acceptsWrite(ctx context.Context, node cluster.Node) bool {
-	ctx, cancel := context.WithTimeout(ctx, max(r.Timeout, writePatience))
+func (d *deployment) acceptsWrite(ctx context.Context, node cluster.Node) bool {
+	ctx, cancel := context.WithTimeout(ctx, max(d.measured.timeout, writePatience))
 	defer cancel()
-	own := &clients{trial: r.Trial, cluster: r.members, guard: r.newGuard()}
+	own := newClients(d.trial, d.members, d.trial.newGuard())
 	key := driverrun.OwnKey + "." + node
 	_, err := guard.Call(ctx, own.guard, "a client's write", func(ctx context.Context) (history.Value, error) {
 		session, err := own.session(ctx, node, false)
@@ -104,19 +117,16 @@ func (r *run) acceptsWrite(ctx context.Context, node cluster.Node) bool {
 }
 
 // tryWritesAtStart returns which nodes of a fresh cluster accept writes, or nil if it does not start.
-func (t Trial) tryWritesAtStart(ctx context.Context) (fresh *writable, left error) {
+func (t *trialPlan) tryWritesAtStart(ctx context.Context) (fresh *writable, left error) {
+	var second *trialPlan
 	dir, err := claimed.Temp("", "rashomon-look-")
 	if err == nil {
 		defer dir.Remove()
-		t.Dir = dir.Path
-		err = t.makeDir()
+		second, err = t.forSecondCluster(dir.Path).makeDir()
 	}
 	if err == nil {
-		quiet := t
-		quiet.Progress, quiet.inspection = io.Discard, nil
-		r := newRun(&quiet)
-		left, err = r.visit(ctx, func(ctx context.Context) error {
-			fresh = r.tryWrites(ctx, r.members.Serving())
+		left, err = newSite(second).visit(ctx, func(ctx context.Context, d *deployment) error {
+			fresh = d.tryWrites(ctx, d.members.Serving())
 			return nil
 		})
 	}
@@ -131,8 +141,8 @@ func (t Trial) tryWritesAtStart(ctx context.Context) (fresh *writable, left erro
 }
 
 // acceptingFile returns the file through which the seeds of one call in a test share how many nodes of a fresh cluster accept writes.
-func (t *Trial) acceptingFile() (path string, ok bool) {
-	call := caller.ArgsOf(t).Call
+func (t *trialPlan) acceptingFile() (path string, ok bool) {
+	call := t.args.Call
 	if call.Name == "" {
 		return "", false
 	}
@@ -142,7 +152,7 @@ func (t *Trial) acceptingFile() (path string, ok bool) {
 }
 
 // recallAcceptingAtStart returns what tryWritesAtStart has counted for an earlier seed.
-func (t *Trial) recallAcceptingAtStart() (accepting int, known bool) {
+func (t *trialPlan) recallAcceptingAtStart() (accepting int, known bool) {
 	path, ok := t.acceptingFile()
 	known = ok && textfile.ReadJSON(path, &accepting) == nil
 	return accepting, known

@@ -18,7 +18,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
 	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
@@ -227,11 +226,10 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 		return trial, fmt.Errorf("%w, or %w", err, ErrUnsupportedWorkload)
 	}
 	if cmp.Or(t.Deletes, trial.Deletes) > 0 {
-		lack, known := catalog.CanDelete(ctx, trial.Target, trial.Workload)
+		lack, _ := catalog.CanDelete(ctx, trial.Target, trial.Workload)
 		if lack != nil && !errors.Is(lack, catalog.ErrInherited) {
 			return trial, fmt.Errorf("--deletes: %w; omit the flag, or %w", lack, ErrUnsupportedWorkload)
 		}
-		caller.ArgsOf(&trial).MayLackDeletes = !known && trial.Deletes == 0
 	}
 	if err := harness.CheckValueSize(ctx, trial.Target, trial.Workload, t.ValueSize); err != nil {
 		return trial, fmt.Errorf("--value-size: %s: %w", trial.Target, err)

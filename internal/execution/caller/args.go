@@ -3,6 +3,7 @@
 package caller
 
 import (
+	"context"
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/world/aging"
@@ -18,6 +19,9 @@ type Args struct {
 	OfSystem   bool             // the user wrote a rashomontest.System, so advice names its fields
 	Temporary  bool             // the run directory will be moved or removed, so errors do not refer the user to it
 
+	// Deadline, if not zero, is when the trial must have ended.
+	Deadline time.Time
+
 	// Cutoff, if not zero, is when the test that has started this worker will interrupt it.
 	Cutoff time.Time
 
@@ -25,10 +29,16 @@ type Args struct {
 	MayLackDeletes bool
 }
 
-// A Holder is embedded in harness.Trial. It adds no exported name to that.
-type Holder struct{ args Args }
+type argsKey struct{}
 
-func (h *Holder) heldArgs() *Args { return &h.args }
+// WithArgs returns the context for a call of harness.Run, Examine or ChooseWorld. Their signatures are released, and a
+// second function for each would be a name that users cannot call.
+func WithArgs(ctx context.Context, args Args) context.Context {
+	return context.WithValue(ctx, argsKey{}, args)
+}
 
-// ArgsOf returns the arguments in a *harness.Trial.
-func ArgsOf(trial interface{ heldArgs() *Args }) *Args { return trial.heldArgs() }
+// TakeArgs returns the arguments of a context, and a context without them, so that they apply to one trial only.
+func TakeArgs(ctx context.Context) (context.Context, Args) {
+	args, _ := ctx.Value(argsKey{}).(Args)
+	return WithArgs(ctx, Args{}), args
+}

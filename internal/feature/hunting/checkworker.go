@@ -36,8 +36,11 @@ func (c *checkCall) asWorker() (result Result, isWorker bool) {
 		c.runNode(flag.Arg(flag.NArg() - 1))
 	}
 	c.progressFile = c.assigned.Progress
-	caller.ArgsOf(&c.trial).Cutoff = c.assigned.Cutoff
-	worker.ServeTest(c.t, c.resolve)
+	worker.ServeTest(c.t, worker.Runner{
+		Resolve:     c.resolve,
+		Args:        caller.Args{Call: c.id, OfSystem: c.mode.ofSystem(), Cutoff: c.assigned.Cutoff},
+		SetsDeletes: c.trial.Deletes != 0,
+	})
 	return result, true
 }
 
@@ -49,8 +52,6 @@ func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.
 	}
 	trial, err := c.options.Catalog.Apply(ctx, described.Or(spec.Trial{Engine: c.trial.Options.Engine}), base) // not a replayed run's engine
 	trial.Command, trial.Repeat, trial.Progress = command, nil, c.workerProgress()
-	caller.ArgsOf(&trial).Call = c.id
-	caller.ArgsOf(&trial).OfSystem = c.mode.ofSystem()
 	if program := trial.Target.Program; program != nil && (trial.World.Name() == process.World().Name() || trial.World.Name() == "netns") {
 		trial.Target.Program = func(place cluster.Place) cluster.Program { return c.asTest(program(place), place) }
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
 )
 
 // A Foreground runs the single trial of a command, in a worker if that is necessary.
@@ -48,7 +49,7 @@ func (f Foreground) Repeats() bool { return f.binary.Repeats || overlay.Repeats(
 func (f Foreground) Run(ctx context.Context, described spec.Trial, trial harness.Trial) (*history.Run, checker.Result, error) {
 	trial.Pack = ChecksPacked(trial.Workload)
 	if f.binary.Path == "" {
-		return harness.Run(ctx, trial)
+		return harness.Run(caller.WithArgs(ctx, caller.Args{MayLackDeletes: mayLackDeletes(ctx, trial)}), trial)
 	}
 	sent := order{Trial: described, Foreground: true}
 	sent.Seed = trial.Seed

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/testlog"
+	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -29,6 +30,15 @@ const Slack = 5 * time.Minute
 // A Resolver turns a description into a trial, like [spec.Catalog.Resolve].
 type Resolver func(context.Context, spec.Trial) (harness.Trial, error)
 
+// A Runner runs the trials that a worker is sent.
+type Runner struct {
+	Resolve Resolver
+	// Args are those of every trial. An order adds its own.
+	Args caller.Args
+	// SetsDeletes means that the user's own trial asks for deletes, so the client is known to have them.
+	SetsDeletes bool
+}
+
 // ServeCommand runs the one trial or examination that a pool sends on standard input. The process should then exit.
 // Parse converts the arguments of the deprecated [pool.Pool.Try]; it may be nil.
 func ServeCommand(ctx context.Context, catalog spec.Catalog, parse func(arguments []string) (spec.Trial, error)) error {
@@ -36,15 +46,15 @@ func ServeCommand(ctx context.Context, catalog spec.Catalog, parse func(argument
 		if described.Examine {
 			return checker.Result{}, serveExamination(ctx, catalog, described.Trial, dir)
 		}
-		return Resolver(catalog.Resolve).run(ctx, described, dir)
+		return Runner{Resolve: catalog.Resolve}.run(ctx, described, dir)
 	})
 	return err
 }
 
 // ServeTest runs the one trial that a pool sends to a test binary. It ends the test instead of returning.
-func ServeTest(t testing.TB, resolve Resolver) {
+func ServeTest(t testing.TB, runner Runner) {
 	end := testlog.Begin(t)
-	passed, err := serve(t.Context(), nil, resolve.run)
+	passed, err := serve(t.Context(), nil, runner.run)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,8 +78,8 @@ func serve(ctx context.Context, parse func([]string) (spec.Trial, error), run fu
 }
 
 // run runs the trial of an order in this process.
-func (resolve Resolver) run(ctx context.Context, described order, dir string) (checker.Result, error) {
-	trial, err := resolve(ctx, described.Trial)
+func (r Runner) run(ctx context.Context, described order, dir string) (checker.Result, error) {
+	trial, err := r.Resolve(ctx, described.Trial)
 	if err == nil && described.Aging.Ages {
 		trial, err = agingTrial(ctx, trial)
 	}
@@ -81,17 +91,28 @@ func (resolve Resolver) run(ctx context.Context, described order, dir string) (c
 		trial.Progress = os.Stderr
 	}
 	trial.Pack = ChecksPacked(trial.Workload)
-	args := caller.ArgsOf(&trial)
+	args := r.Args
 	args.Temporary = !described.Foreground
-	args.Aging, args.Inspection = described.Aging, inspect.NewSession(described.Inspection)
+	args.Aging = described.Aging
+	args.Inspection = inspect.NewSession(described.Inspection)
+	args.MayLackDeletes = !r.SetsDeletes && mayLackDeletes(ctx, trial)
 	if trial.Age > 0 {
 		args.AgedBy = AgingWorkload(ctx, trial)
 	}
-	_, result, err := harness.Run(ctx, trial)
+	_, result, err := harness.Run(caller.WithArgs(ctx, args), trial)
 	if failed := args.Inspection.Save(dir); failed != nil {
 		return result, errors.Join(err, failed)
 	}
 	return result, err
+}
+
+// mayLackDeletes reports whether the trial asks for deletes, and only a running node can show if its client has them.
+func mayLackDeletes(ctx context.Context, trial harness.Trial) bool {
+	if trial.Deletes <= 0 {
+		return false
+	}
+	_, known := catalog.CanDelete(ctx, trial.Target, trial.Workload)
+	return !known
 }
 
 // ChecksPacked reports whether the workload can check a packed history. A custom workload may read
@@ -109,7 +130,7 @@ func Main(resolve Resolver) {
 	if !IsWorker() {
 		return
 	}
-	if _, err := serve(context.Background(), nil, resolve.run); err != nil {
+	if _, err := serve(context.Background(), nil, Runner{Resolve: resolve}.run); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

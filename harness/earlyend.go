@@ -1,0 +1,59 @@
+package harness
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+)
+
+// An earlyEnd ends the quiet and faults phases before their time: at the test's deadline, when most nodes have
+// crashed, or at the first violation of a trial that fails fast.
+type earlyEnd struct {
+	clean  context.Context // ends for one of those reasons, or with the trial
+	stream *checker.Stream // nil unless the history is checked while it is recorded
+	stops  []func()
+}
+
+// watchForEarlyEnd must be called before the load starts.
+func (d *deployment) watchForEarlyEnd(ctx context.Context, recorder *history.Recorder) *earlyEnd {
+	t := d.trial
+	clean, end := context.WithCancelCause(ctx)
+	e := &earlyEnd{clean: clean, stops: []func(){func() { end(nil) }}}
+	if deadline := t.args.Deadline; !deadline.IsZero() {
+		var cancel context.CancelFunc
+		e.clean, cancel = context.WithDeadlineCause(clean, deadline.Add(-t.afterFaults()), limits.ErrOutOfTime)
+		e.stops = append(e.stops, cancel)
+	}
+	if !t.isVirtual() {
+		e.stops = append(e.stops, concurrently.Start(ctx, func(ctx context.Context) {
+			if awaitCollapse(ctx, d.watch.recent, d.members, t.partialCheck()) {
+				end(errCollapsed)
+			}
+		}))
+	}
+	if t.watched {
+		var reporting sync.WaitGroup
+		e.stops = append(e.stops, reporting.Wait)
+		e.stream = t.Workload.(Streamer).Stream()
+		recorder.Observe(&watching{e.stream, func(first violated) {
+			if t.FailFast {
+				end(first)
+			} else { // The recorder must not wait for a blocked terminal.
+				reporting.Go(func() { t.tell("%v", first) })
+			}
+		}})
+	}
+	return e
+}
+
+// stop returns when all that watches has ended.
+func (e *earlyEnd) stop() {
+	for _, stop := range slices.Backward(e.stops) {
+		stop()
+	}
+}

@@ -1,0 +1,191 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
+	"github.com/rashomon-io/rashomon/harness/internal/evidence"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
+)
+
+// A faultsPhase lets the nemesis work under the load.
+type faultsPhase struct {
+	nemesis    Nemesis                            // nil if there is none
+	steps      func(context.Context, Stage) error // plays the nemesis if that is a scenario, and is nil otherwise
+	length     time.Duration                      // without the pacer's waits
+	operations int                                // as in Trial
+	inspection *inspect.Session                   // may be nil
+
+	stage    Stage // without the fields that newStage sets
+	source   source
+	course   *course
+	load     *clientload.Load
+	drivers  *driverLoad // nil if the target has none
+	pacer    *faultPacer
+	changer  *membership.Changer
+	gated    gated
+	evidence *evidence.Collector
+	guard    *guard.Guard
+	measured *measurements
+}
+
+// inject runs the phase until its time is over or clean ends, and returns a function that heals the faults.
+// The leaders are nil if the system has none.
+func (p *faultsPhase) inject(ctx, clean context.Context, leaders *leaderQuery) (heal func() error) {
+	p.course.begin(history.Faults)
+	if p.drivers != nil {
+		p.drivers.Ledger.EndWarmUp(nil)
+	}
+	began := p.course.now()
+	p.pacer.start(began, leaders, p.source)
+	heal = func() error { return nil }
+	phase, end := context.WithCancelCause(clean)
+	defer end(nil)
+	if p.nemesis != nil {
+		heal = p.play(ctx, leaders, end)
+	}
+	elapsed := func() time.Duration { return max(p.course.now()-began, time.Millisecond) }
+	if p.steps != nil {
+		concurrently.Sleep(phase, p.inspection.UntilEnd(history.Never/2))
+		p.measured.faults = elapsed()
+		return heal
+	}
+	p.await(phase, began)
+	if errors.Is(context.Cause(phase), cases.ErrMeasured) {
+		p.measured.faults = elapsed()
+		p.measured.onlyMeasured = true
+	}
+	usedUp := p.operations > 0 && p.load.Counts().All() >= int64(p.operations)
+	p.measured.loadEnded = usedUp || p.load.Finished()
+	return heal
+}
+
+// await returns when the phase has had its length, which the pacer may extend, or when the load has ended.
+func (p *faultsPhase) await(ctx context.Context, began time.Duration) {
+	left := p.inspection.UntilEnd(p.length)
+	for left > 0 && p.load.Wait(ctx, max(left, time.Millisecond), p.operations) {
+		left = began + p.length + p.pacer.extension() - p.course.now()
+		if p.pacer.current.Load().Unfinished() { // Its heal may be planned for the very end.
+			left = min(left+time.Second, time.Second/10)
+		}
+		left = p.inspection.UntilEnd(left)
+	}
+}
+
+// end reports why the phase has ended early, if it has, and heals the faults.
+func (p *faultsPhase) end(ctx, clean context.Context, heal func() error) error {
+	if errors.Is(context.Cause(clean), limits.ErrOutOfTime) && ctx.Err() == nil {
+		p.course.logf("stopping the workload early at %.1f s: %v", p.course.now().Seconds(), limits.ErrOutOfTime)
+	}
+	if violation, ok := errors.AsType[violated](context.Cause(clean)); ok {
+		p.keepData(ctx, violation)
+	}
+	err := heal()
+	switch {
+	case err == nil:
+		return nil
+	case errors.As(err, new(*guard.Panic)): // which has ended ctx
+		return cmp.Or(p.course.failure(ctx), err)
+	}
+	return errors.Join(p.course.failure(ctx), fmt.Errorf("nemesis %q: %w", p.nemesis.Name(), err))
+}
+
+// keepData copies the nodes' data as it is at a violation. The load pauses meanwhile.
+func (p *faultsPhase) keepData(ctx context.Context, violation violated) {
+	p.load.Cancel() // Open calls return while the data is copied.
+	p.course.recorder.Event(history.Event{Type: history.Stop, Reason: violation.Error()})
+	p.course.logf("stopped at %.1f s: %v; copying the nodes' data …", p.course.now().Seconds(), violation)
+	p.gated.freeze()
+	p.evidence.Snapshot(context.WithoutCancel(ctx))
+	p.gated.thaw()
+	p.load.Stop()
+	p.load.Start(ctx)
+}
+
+// play lets the nemesis work until heal is called, which returns when all is healed. A nemesis that has finished
+// its steps or its measurements calls endPhase.
+func (p *faultsPhase) play(trial context.Context, leaders *leaderQuery, endPhase func(cause error)) (heal func() error) {
+	ctx, cancel := context.WithCancel(trial)
+	var polling sync.WaitGroup
+	stage := p.newStage(trial, leaders)
+	stage.Record = func(event history.Event) { p.pacer.recordFault(ctx, event, &polling) }
+	played := make(chan error, 1)
+	go func() {
+		var err error
+		defer func() { played <- err }()
+		defer p.guard.Recover("the nemesis", &err)
+		if p.steps != nil {
+			defer endPhase(errStepsEnded)
+			err = p.steps(ctx, stage)
+			return
+		}
+		err = p.nemesis.Play(ctx, stage)
+		if errors.Is(err, cases.ErrMeasured) {
+			endPhase(err)
+			err = nil
+		}
+	}()
+	return func() error {
+		cancel()
+		defer polling.Wait()
+		return <-played
+	}
+}
+
+// newStage adds the pacer, the load, the leaders and the changes of members to the stage.
+func (p *faultsPhase) newStage(trial context.Context, leaders *leaderQuery) Stage {
+	stage := p.stage
+	stage.Cluster = p.gated
+	stage.Duration = p.length
+	stage.Pace = p.pacer.pace
+	stage.AwaitsFailover = func(fault int) bool { return p.pacer.current.Load().AwaitsFailover(p.course.now(), fault) }
+	stage.Serves = p.source.serves
+	stage.Updated = p.source.updated
+	if focus := p.load.Focus; focus != nil {
+		stage.Announce = func(in time.Duration) { focus.Expect(p.course.now() + in) }
+	}
+	if leaders != nil {
+		stage.Leader = leaders.leader
+		stage.Leaders = leaders.all
+		stage.LeaderTimeout = leaders.slow
+	}
+	stage.Change = func(ctx context.Context, joins int, leaving []cluster.Node) ([]cluster.Node, error) {
+		ctx, cancel := during(trial, ctx)
+		defer cancel()
+		return p.changer.Change(ctx, joins, leaving)
+	}
+	stage.Attempt = func(ctx context.Context, leaving cluster.Node) (cluster.Node, bool, error) {
+		ctx, cancel := during(trial, ctx)
+		defer cancel()
+		return p.changer.Attempt(ctx, leaving)
+	}
+	stage.Join = func(ctx context.Context) (cluster.Node, error) {
+		joining, err := stage.Change(ctx, 1, nil)
+		return cmp.Or(joining...), err
+	}
+	stage.Leave = func(ctx context.Context, node cluster.Node) error {
+		_, err := stage.Change(ctx, 0, []cluster.Node{node})
+		return err
+	}
+	return stage
+}
+
+// during returns ctx, which now ends with the trial, too. A nemesis does not cut its actions short, and
+// a change of members may take long.
+func during(trial, ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(trial, cancel)
+	return ctx, func() { stop(); cancel() }
+}

@@ -1,0 +1,117 @@
+package harness
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/record/requested"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+)
+
+// A trialPlan is a [Trial] with every default filled in, and with what follows from its settings. Only a resolver
+// changes one. A trial that starts over, or that needs a second cluster, derives another plan. What a trial finds out
+// about its system is kept in its measurements.
+type trialPlan struct {
+	Trial
+	args      caller.Args
+	policy    policy.Policy // the compiled claim of the target, for the workload
+	layout    layout        // of the Nodes
+	automatic automatic
+	keyPrefix string          // of what clients are asked for; empty in a cluster of the trial's own
+	watched   bool            // whether the history is checked while it is recorded
+	prepared  []cluster.Fault // that a scenario needs besides those of its nemesis
+	ownWrites ownWrites       // of a scenario
+	secrets   *secrets.Set    // masked in what the trial records and prints
+}
+
+// derive returns a copy of the plan with some changes, which must not modify the contents of its slices and maps.
+func (t *trialPlan) derive(change func(*trialPlan)) *trialPlan {
+	derived := *t
+	change(&derived)
+	return &derived
+}
+
+// inDir returns the plan with another run directory.
+func (t *trialPlan) inDir(dir string) *trialPlan {
+	return t.derive(func(t *trialPlan) { t.Dir = dir })
+}
+
+// forSecondCluster returns the plan of a further cluster that only answers a question. It prints nothing, and is not inspected.
+func (t *trialPlan) forSecondCluster(dir string) *trialPlan {
+	return t.derive(func(t *trialPlan) {
+		t.Dir = dir
+		t.Progress = io.Discard
+		t.args.Inspection = nil
+	})
+}
+
+// withWorkload returns the plan with which clients of the same cluster carry out another workload.
+func (t *trialPlan) withWorkload(workload Workload) *trialPlan {
+	return t.derive(func(t *trialPlan) { t.Workload = workload })
+}
+
+func (t *trialPlan) nemesisName() string {
+	if t.Nemesis == nil {
+		return "none"
+	}
+	return t.Nemesis.Name()
+}
+
+// requestedFaults returns the families that the nemesis was asked for, or nil if it is no schedule.
+func (t *trialPlan) requestedFaults() []requested.Family {
+	schedule, ok := t.Nemesis.(interface{ Requested() requested.Faults })
+	if !ok || schedule.Requested().Name != t.Nemesis.Name() {
+		return nil
+	}
+	return schedule.Requested().Families()
+}
+
+func (t *trialPlan) needs() []cluster.Fault {
+	if t.Nemesis == nil {
+		return nil
+	}
+	needs := append(slices.Clip(t.Nemesis.Needs()), t.prepared...)
+	if len(t.layout.Dependencies) > 0 && slices.Contains(needs, cluster.KillFault) {
+		return append(slices.Clip(needs), cluster.StopFault) // which takes its place there
+	}
+	return needs
+}
+
+// harmsDisks returns whether there may be faults of disks.
+func (t *trialPlan) harmsDisks(ctx context.Context) bool {
+	return slices.Contains(t.needs(), cluster.DiskFault) && t.World.Supports(ctx, cluster.DiskFault) == nil
+}
+
+// kinds are what the workload's own kinds mean.
+func (t *trialPlan) kinds() history.Kinds {
+	if own, ok := t.Workload.(OwnKinds); ok {
+		return own.Kinds()
+	}
+	return nil
+}
+
+func (t *trialPlan) tell(format string, arguments ...any) {
+	oneline.Fprintf(t.Progress, "%s: %s\n", t.Target, t.secrets.Mask(fmt.Sprintf(format, arguments...)))
+}
+
+// isShared returns whether the cluster is not the trial's own.
+func (t *trialPlan) isShared() bool { return t.keyPrefix != "" }
+
+// isVirtual reports whether the world has virtual time.
+func (t *trialPlan) isVirtual() bool {
+	_, virtual := t.World.(cluster.Virtual)
+	return virtual
+}
+
+// newGuard returns a guard for calls of the trial's target, workload and nemesis. The caller may replace its Fail.
+func (t *trialPlan) newGuard() *guard.Guard {
+	return &guard.Guard{Fail: func(error) {}, Describe: t.Target.describeCall, Logf: t.tell}
+}
