@@ -1,7 +1,6 @@
 package service
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -26,7 +25,7 @@ func AnswersOf(run *history.Run) Answers {
 		}
 	}
 	for _, requests := range a.byNode {
-		slices.SortFunc(requests, func(p, q request) int { return cmp.Or(cmp.Compare(p.From, q.From), cmp.Compare(p.To, q.To)) })
+		slices.SortFunc(requests, func(p, q request) int { return compareSpans(p.Span, q.Span) })
 	}
 	return a
 }
@@ -37,7 +36,8 @@ func (a Answers) Nodes() []string { return slices.Sorted(maps.Keys(a.byNode)) }
 // First returns the first request from the given time on that one of the nodes answered, and when the first was invoked that
 // one did not answer before that. Times that do not exist are history.Never.
 func (a Answers) First(since time.Duration, nodes ...string) (answer Span, failed time.Duration) {
-	answer, failed = Span{history.Never, history.Never}, history.Never
+	answer = Span{history.Never, history.Never}
+	failed = history.Never
 	for _, node := range nodes {
 		requests := invoked(a.byNode[node], Span{since, answer.From})
 		i := slices.IndexFunc(requests, request.served)

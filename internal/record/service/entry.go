@@ -29,7 +29,7 @@ var noRequests entry
 
 // note adds a request that was served or has failed.
 func (e *entry) note(o *history.Operation, reply opclass.Reply, served bool, around *entry) {
-	at, _ := slices.BinarySearch(e.failures, o.Invoke+1)
+	at, _ := slices.BinarySearch(e.failures, o.Invoke+1) // Requests may complete out of order.
 	if served {
 		e.answers++
 		e.served = max(e.served, o.Invoke)
@@ -43,11 +43,12 @@ func (e *entry) note(o *history.Operation, reply opclass.Reply, served bool, aro
 		e.refusals++
 		e.refusal = failure
 	}
-	if o.Invoke < e.served {
+	if o.Invoke < e.served { // A later request has been served.
 		return
 	}
-	if at == len(e.failures) {
-		if at > 0 && max(around.served, around.idle) > e.last.From {
+	if isLatest := at == len(e.failures); isLatest {
+		othersServedBetween := at > 0 && max(around.served, around.idle) > e.last.From
+		if othersServedBetween {
 			e.isolated++
 		}
 		e.last = failure
@@ -70,7 +71,7 @@ func (e *entry) answered() time.Duration { return max(e.served, e.declined) }
 func (e *entry) worked(around *entry) time.Duration { return max(around.answered(), e.idle) }
 
 func (e *entry) status(since time.Duration) Status {
-	since = max(since, 1)
+	since = max(since, 1) // A time of zero means never.
 	earlier, _ := slices.BinarySearch(e.failures, since)
 	s := Status{
 		Issued:       e.served > 0 || len(e.failures) > 0,

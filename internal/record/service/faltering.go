@@ -52,7 +52,9 @@ func (s *steadiness) note(at time.Duration, request opclass.Request) {
 		s.answer(at)
 	}
 	if s.score >= recoveredScore || s.streak >= steadyStreak {
-		s.falters, s.score, s.deficit = 0, 0, 0
+		s.falters = 0
+		s.score = 0
+		s.deficit = 0
 	}
 }
 
@@ -61,7 +63,8 @@ func (s *steadiness) note(at time.Duration, request opclass.Request) {
 func showsSteadiness(o *history.Operation, request opclass.Request) bool {
 	switch request.Reply {
 	case opclass.Refused:
-		return !request.Conditional && (request.Class == opclass.Reads || !opclass.MayRefuse(o.Kind))
+		refusedByDesign := request.Class != opclass.Reads && opclass.MayRefuse(o.Kind)
+		return !request.Conditional && !refusedByDesign
 	case opclass.TimedOut:
 		return o.Kind != history.Acquire
 	}
@@ -70,12 +73,14 @@ func showsSteadiness(o *history.Operation, request opclass.Request) bool {
 
 // showsOnlyPresence reports whether a request got an answer that a replica which cannot write may give too.
 func showsOnlyPresence(request opclass.Request) bool {
-	return request.Outcome == opclass.Idle || request.Outcome == opclass.Declined && request.Conditional
+	comparisonFailed := request.Outcome == opclass.Declined && request.Conditional
+	return request.Outcome == opclass.Idle || comparisonFailed
 }
 
 func (s *steadiness) answer(at time.Duration) {
 	if s.streak == 0 {
-		s.comebacks = append(s.comebacks[max(len(s.comebacks)-minComebacks+1, 0):], at)
+		s.comebacks = append(s.comebacks, at)
+		s.comebacks = s.comebacks[max(len(s.comebacks)-minComebacks, 0):]
 	}
 	s.streak++
 	s.answers++
@@ -125,11 +130,14 @@ func (l *Ledger) Faltering(node string, since time.Duration) (Lapse, bool) {
 func (l *Ledger) faltering(node string, since time.Duration) (Lapse, bool) {
 	for _, scope := range l.steadyScopes(node) {
 		e := l.find(scope)
-		if !l.roles.isReliable(scope) || e.steadiness.falters == 0 || e.answered() < since {
+		if !l.roles.isReliable(scope) || e.steadiness.falters == 0 {
+			continue
+		}
+		if e.answered() < since { // To serve none is another lapse.
 			continue
 		}
 		comebacks := e.steadiness.comebacksSince(max(since, e.steadiness.falters))
-		if comebacks <= 1 && e.steadiness.streak >= cleanAnswers {
+		if comebacks <= 1 && e.steadiness.streak >= cleanAnswers { // An outage has ended.
 			continue
 		}
 		lapse := l.lapse(scope, since)

@@ -69,7 +69,8 @@ func NewKeys() *Keys {
 func newKeys(log answerLog) *Keys {
 	k := &Keys{log: log}
 	for _, class := range opclass.Classes {
-		k.latest[class], k.failing[class] = map[string]time.Duration{}, map[string]*failingKey{}
+		k.latest[class] = map[string]time.Duration{}
+		k.failing[class] = map[string]*failingKey{}
 	}
 	return k
 }
@@ -93,56 +94,85 @@ func (k *Keys) observe(o *history.Operation, q opclass.Request, interval time.Du
 	if answered && len(k.failing[class]) == 0 {
 		return ended, false
 	}
-	key := keyOf(o)
-	mayFailByDesign := o.Kind == history.Acquire || q.Conditional
-	if k.byKind {
-		key = string(o.Kind)
-		mayFailByDesign = opclass.MayRefuse(o.Kind) || mayFailByDesign && opclass.IsRefused(o)
-	}
-	if key == "" || o.Kind == history.DriverRun {
+	key := k.subjectOf(o)
+	if key == "" {
 		return ended, false
 	}
-	if !answered && mayFailByDesign {
+	if !answered && k.mayFailByDesign(o, q) {
 		return ended, false
 	}
 
-	f := k.failing[class][key]
-	if f != nil && (answered || f.forgotten(o.Invoke, interval)) {
-		ended, ok = f.KeyOutage, k.failsEverywhere(f, interval)
-		if !f.forgotten(o.Invoke, interval) {
-			ended.To, ended.Ended = (min(f.To, o.Invoke)+o.Complete)/2, true
+	if f := k.failing[class][key]; f != nil {
+		forgotten := f.forgotten(o.Invoke, interval)
+		if answered || forgotten {
+			ended = f.KeyOutage
+			ok = k.failsEverywhere(f, interval)
+			delete(k.failing[class], key)
 		}
-		delete(k.failing[class], key)
-		f = nil
+		if answered && !forgotten { // It ended halfway between the last failure and this answer.
+			ended.To = (min(f.To, o.Invoke) + o.Complete) / 2
+			ended.Ended = true
+		}
 	}
-	if answered {
-		return ended, ok
+	if !answered {
+		k.noteFailure(o, class, key, interval)
 	}
+	return ended, ok
+}
+
+// subjectOf returns the key or the kind under which the operation is followed, or "".
+func (k *Keys) subjectOf(o *history.Operation) string {
+	switch {
+	case o.Kind == history.DriverRun:
+		return ""
+	case k.byKind:
+		return string(o.Kind)
+	}
+	return keyOf(o)
+}
+
+// mayFailByDesign reports whether a failure of the operation says nothing about its key or its kind.
+func (k *Keys) mayFailByDesign(o *history.Operation, q opclass.Request) bool {
+	mayLose := o.Kind == history.Acquire || q.Conditional
+	if !k.byKind {
+		return mayLose
+	}
+	lost := mayLose && opclass.IsRefused(o)
+	return lost || opclass.MayRefuse(o.Kind)
+}
+
+// noteFailure begins or extends the outage of a key. Only a failure at a node that serves other keys can begin one.
+func (k *Keys) noteFailure(o *history.Operation, class opclass.Class, key string, interval time.Duration) {
+	f := k.failing[class][key]
 	var lasted time.Duration
 	if f != nil {
 		lasted = f.Length()
 	}
 	alone := k.failedAlone(o, class, silence(interval, lasted))
 	if f == nil && !alone {
-		return ended, ok
+		return
 	}
 	if f == nil {
-		f = &failingKey{KeyOutage{Span: Span{o.Invoke, o.Invoke}, Key: key, Class: class, ofKind: k.byKind}, map[string]time.Duration{}}
+		outage := KeyOutage{Span: Span{o.Invoke, o.Invoke}, Key: key, Class: class, ofKind: k.byKind}
+		f = &failingKey{outage, map[string]time.Duration{}}
 		k.failing[class][key] = f
 	}
-	f.To, f.lastFailure = max(f.To, o.Complete), max(f.lastFailure, o.Invoke)
+	f.To = max(f.To, o.Complete)
+	f.lastFailure = max(f.lastFailure, o.Invoke)
 	if alone {
 		f.failed[o.Node] = max(f.failed[o.Node], o.Complete)
 		f.Failures++
 	}
-	return ended, ok
 }
 
 // failedAlone reports whether the node of a failed operation served others within the given time before and after it.
 // A running trial knows only those before.
 func (k *Keys) failedAlone(o *history.Operation, class opclass.Class, within time.Duration) bool {
+	if !k.serves(o.Node, class, o.Invoke, within) {
+		return false
+	}
 	_, running := k.log.(*latestAnswers)
-	return k.serves(o.Node, class, o.Invoke, within) && (running || k.serves(o.Node, class, o.Invoke+within, within))
+	return running || k.serves(o.Node, class, o.Invoke+within, within)
 }
 
 // keyOf returns the one key that an operation is about, or "".
@@ -177,14 +207,18 @@ func (k *Keys) serves(node string, class opclass.Class, now, within time.Duratio
 // failsEverywhere reports whether some nodes have served other keys lately, and the key has failed at each of those.
 // A node that refuses the keys of other nodes' shards therefore causes no outage.
 func (k *Keys) failsEverywhere(f *failingKey, interval time.Duration) bool {
-	lately, others := f.To-silence(interval, f.Length()), false
+	lately := f.To - silence(interval, f.Length())
+	othersServed := false
 	for node, answered := range k.log.lastAnswers(f.Class, f.To) {
-		if failed, ever := f.failed[node]; answered >= lately && (!ever || failed < lately) {
+		if answered < lately {
+			continue
+		}
+		if failed, ever := f.failed[node]; !ever || failed < lately { // This node may serve the key.
 			return false
 		}
-		others = others || answered >= lately
+		othersServed = true
 	}
-	return others && f.Failures >= minFailures
+	return othersServed && f.Failures >= minFailures
 }
 
 // sorted returns the failing keys of a class, the one that began first at the front.
@@ -239,7 +273,7 @@ func (k *Keys) InDoubt(healed, before, now, interval time.Duration) bool {
 
 // Due returns the key that has been failing for longest, among those that may be used, if the node should try it again now.
 // That is each node that failsEverywhere counts, even one whose own heartbeat is in the failing shard.
-func (k *Keys) Due(node string, class opclass.Class, now, interval time.Duration, usable func(key string) bool) (key string, ok bool) {
+func (k *Keys) Due(node string, class opclass.Class, now, interval time.Duration, usable func(key string) bool) (string, bool) {
 	if len(k.failing[class]) == 0 {
 		return "", false
 	}

@@ -29,65 +29,98 @@ func completedBefore(owed []*account.Update, t time.Duration) int {
 // registerLags counts the newer writes only while the system still has one of them: some read must return it later, or
 // have returned it recently. In the end, some replica must have a newer write than the read returned.
 func registerLags(object *account.Object, recent time.Duration, note lagNote) {
-	owed := acknowledged(object)
-	firstShown, lastShown := map[int64]time.Duration{}, map[int64]time.Duration{}
+	r := newRegister(object)
+	newest := r.newestInTheEnd(lastReads(object))
+	for _, read := range object.Reads {
+		returned, known := r.returnedBy(read)
+		if !known || read.Partial {
+			continue
+		}
+		oldest := history.Never
+		if newest > max(returned, 0) {
+			oldest = r.oldestLacked(read, returned, recent)
+		}
+		note(read.Op, oldest)
+	}
+}
+
+// A register has what the operations on one key show of its values. A read has one value, or none if the key was absent.
+type register struct {
+	owed      []*account.Update
+	deletes   []*account.Update
+	written   map[int64]time.Duration // by when each value had been
+	lastShown map[int64]time.Duration // when the last read of each value began
+}
+
+func newRegister(object *account.Object) register {
+	r := register{owed: acknowledged(object), written: map[int64]time.Duration{}, lastShown: map[int64]time.Duration{}}
+	firstShown := map[int64]time.Duration{}
 	for _, read := range object.Reads {
 		if len(read.Values) != 1 {
 			continue
 		}
 		value := read.Values[0]
 		firstShown[value] = min(cmp.Or(firstShown[value], history.Never), read.Op.Complete)
-		lastShown[value] = max(lastShown[value], read.Op.Invoke)
+		r.lastShown[value] = max(r.lastShown[value], read.Op.Invoke)
 	}
-	written := map[int64]time.Duration{} // by when each value had been
-	var deletes []*account.Update
 	for _, u := range object.Updates {
 		if u.Removes {
-			deletes = append(deletes, u)
-		} else {
-			written[u.Value] = max(written[u.Value], min(u.Complete, cmp.Or(firstShown[u.Value], history.Never)))
-		}
-	}
-
-	var newest time.Duration // by when the last value of any replica had been written
-	for _, read := range lastReads(object) {
-		if len(read.Values) == 1 {
-			newest = max(newest, written[read.Values[0]])
-		} else if len(deletes) > 0 {
-			newest = history.Never
-		}
-	}
-
-	for _, read := range object.Reads {
-		returned, known := time.Duration(-1), len(read.Values) == 0
-		if len(read.Values) == 1 {
-			returned, known = written[read.Values[0]]
-		}
-		for _, u := range deletes {
-			if len(read.Values) == 0 && u.Invoke <= read.Op.Complete {
-				returned = max(returned, u.Complete)
-			}
-		}
-		if !known || read.Partial {
+			r.deletes = append(r.deletes, u)
 			continue
 		}
-		oldest, kept := history.Never, false
-		before := owed[:completedBefore(owed, read.Op.Invoke)]
-		for _, u := range before[completedBefore(before, returned):] {
-			if u.Invoke <= returned {
-				continue
-			}
-			shown, ever := lastShown[u.Value]
-			oldest, kept = min(oldest, u.Complete), u.Removes || ever && shown >= read.Op.Invoke-recent
-			if kept {
-				break
-			}
-		}
-		if !kept || newest <= max(returned, 0) {
-			oldest = history.Never
-		}
-		note(read.Op, oldest)
+		tookEffect := min(u.Complete, cmp.Or(firstShown[u.Value], history.Never))
+		r.written[u.Value] = max(r.written[u.Value], tookEffect)
 	}
+	return r
+}
+
+// newestInTheEnd returns by when the last value of any replica had been written.
+func (r register) newestInTheEnd(last map[string]*account.Read) (newest time.Duration) {
+	for _, read := range last {
+		if len(read.Values) == 1 {
+			newest = max(newest, r.written[read.Values[0]])
+		} else if len(r.deletes) > 0 { // A delete may have come after every write.
+			return history.Never
+		}
+	}
+	return newest
+}
+
+// returnedBy returns by when the state that a read returned had come about. That is negative for the initial state.
+func (r register) returnedBy(read *account.Read) (returned time.Duration, known bool) {
+	if len(read.Values) > 1 {
+		return 0, false
+	}
+	if len(read.Values) == 1 {
+		returned, known = r.written[read.Values[0]]
+		return returned, known
+	}
+	returned = -1
+	for _, u := range r.deletes {
+		if u.Invoke <= read.Op.Complete {
+			returned = max(returned, u.Complete)
+		}
+	}
+	return returned, true
+}
+
+// oldestLacked returns when the first update after the returned state was acknowledged. It returns history.Never if the
+// system has discarded all those that were acknowledged before the read.
+func (r register) oldestLacked(read *account.Read, returned, recent time.Duration) time.Duration {
+	oldest := history.Never
+	before := r.owed[:completedBefore(r.owed, read.Op.Invoke)]
+	for _, u := range before[completedBefore(before, returned):] {
+		if u.Invoke <= returned { // It may be the older one.
+			continue
+		}
+		oldest = min(oldest, u.Complete)
+		shown, ever := r.lastShown[u.Value]
+		stillShown := ever && shown >= read.Op.Invoke-recent
+		if u.Removes || stillShown {
+			return oldest
+		}
+	}
+	return history.Never
 }
 
 // lastReads returns the last whole read of each replica.
@@ -109,7 +142,8 @@ func collectionLags(object *account.Object, note lagNote) {
 			kept[element] = true
 		}
 	}
-	owed := xslices.Filter(acknowledged(object), func(u *account.Update) bool { return kept[u.Value] && !object.HasRemoval(u.Value) })
+	stays := func(u *account.Update) bool { return kept[u.Value] && !object.HasRemoval(u.Value) }
+	owed := xslices.Filter(acknowledged(object), stays)
 	place := make(map[int64]int, len(owed))
 	for i, u := range slices.Backward(owed) {
 		place[u.Value] = i
@@ -146,11 +180,13 @@ func counterLags(object *account.Object, note lagNote) {
 	}
 	lost := sums[len(owed)]
 	for _, read := range lastReads(object) {
-		lost = min(lost, max(sums[completedBefore(owed, read.Op.Invoke)]-read.Sums()[0], 0))
+		due := sums[completedBefore(owed, read.Op.Invoke)]
+		lost = min(lost, max(due-read.Sums()[0], 0))
 	}
 	for _, read := range object.Reads {
 		oldest := history.Never
-		if i := sort.Search(len(owed), func(i int) bool { return sums[i+1] > read.Sums()[0]+lost }); i < len(owed) {
+		credited := read.Sums()[0] + lost
+		if i := sort.Search(len(owed), func(i int) bool { return sums[i+1] > credited }); i < len(owed) {
 			oldest = owed[i].Complete
 		}
 		note(read.Op, oldest)
@@ -162,8 +198,10 @@ type logs map[string][]*history.Operation
 
 // add reports whether the operation is one of a log.
 func (l logs) add(o *history.Operation) bool {
-	isAppend, isRead := o.Kind == history.Append && o.Output.Len() == 1, o.Kind == history.ReadLog && o.Input.Len() == 2
-	if o.Outcome == history.OK && o.Output.IsInts() && (isAppend || isRead) {
+	isAppend := o.Kind == history.Append && o.Output.Len() == 1
+	isRead := o.Kind == history.ReadLog && o.Input.Len() == 2
+	answered := o.Outcome == history.OK && o.Output.IsInts()
+	if answered && (isAppend || isRead) {
 		l[o.Key] = append(l[o.Key], o)
 	}
 	return o.Kind == history.Append || o.Kind == history.ReadLog
@@ -183,15 +221,19 @@ func (l logs) lags(note lagNote) {
 		})
 		slices.SortStableFunc(appends, func(a, b *history.Operation) int { return cmp.Compare(a.Output.At(0), b.Output.At(0)) })
 		for _, read := range reads {
-			next, entries := read.Input.At(0), read.Output.Len()/2
-			if int64(entries) >= read.Input.At(1) {
+			next := read.Input.At(0)
+			pageSize := read.Input.At(1)
+			entries := read.Output.Len() / 2 // Each is an offset and a value.
+			if int64(entries) >= pageSize {  // The log may go on.
 				continue
 			}
 			if entries > 0 {
-				next = read.Output.At(2*entries-2) + 1
+				lastOffset := read.Output.At(2 * (entries - 1))
+				next = lastOffset + 1
 			}
 			oldest := history.Never
-			if i := sort.Search(len(appends), func(i int) bool { return appends[i].Output.At(0) >= next }); i < len(appends) {
+			i := sort.Search(len(appends), func(i int) bool { return appends[i].Output.At(0) >= next })
+			if i < len(appends) {
 				oldest = appends[i].Complete
 			}
 			note(read, oldest)

@@ -17,6 +17,10 @@ const partOperations = 1 << 16
 // That is a lower bound. An update that the system has discarded is lost, and counts for no replica's lag.
 type Reading struct{ At, Lag time.Duration }
 
+func (r Reading) compare(other Reading) int {
+	return cmp.Or(cmp.Compare(r.At, other.At), cmp.Compare(r.Lag, other.Lag))
+}
+
 // A Replica has the readings of one node in the order of time.
 type Replica struct {
 	Node     string
@@ -46,14 +50,15 @@ func LagsOf(run *history.Run) Lags {
 
 	var lags Lags
 	for _, node := range slices.Sorted(maps.Keys(readings)) {
-		slices.SortFunc(readings[node], func(a, b Reading) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Lag, b.Lag)) })
+		slices.SortFunc(readings[node], Reading.compare)
 		lags = append(lags, Replica{node, readings[node]})
 	}
 	return lags
 }
 
 func noteLags(operations []history.Operation, recent time.Duration, note lagNote) {
-	all, logs := account.New(account.Rules{}), logs{}
+	all := account.New(account.Rules{})
+	logs := logs{}
 	for i := range operations {
 		if o := &operations[i]; !logs.add(o) {
 			all.Add(o.Process, o)
@@ -86,7 +91,8 @@ func (r Replica) Longest(span Span) (longest Reading) {
 func (lags Lags) Longest(span Span) (node string, longest Reading) {
 	for _, r := range lags {
 		if own := r.Longest(span); own.Lag > longest.Lag {
-			node, longest = r.Node, own
+			node = r.Node
+			longest = own
 		}
 	}
 	return node, longest
@@ -104,7 +110,9 @@ func (lags Lags) caughtUp(warmUp, rest Span, served, soon time.Duration) (last t
 				continue
 			}
 			oldest := reading.At - reading.Lag
-			if reading.Lag > usual.Lag && oldest < rest.From || reading.Lag > usual.Lag+soon && oldest < served+soon {
+			lacksOld := reading.Lag > usual.Lag && oldest < rest.From
+			standsStill := reading.Lag > usual.Lag+soon && oldest < served+soon
+			if lacksOld || standsStill {
 				lagged = reading.At
 			} else {
 				other = reading.At

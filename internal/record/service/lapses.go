@@ -39,23 +39,18 @@ func (s Scope) IsPartOfNode() bool { return s.Node != "" && s.Group != Any && s.
 func (l *Ledger) Lapses(nodes []string, since time.Duration) (all []Lapse) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	mustServe := nodes
 	mayFalter := []string{""}
-	if l.leaderOnly {
+	if l.leaderOnly { // No particular node has to serve, but one that does must be steady.
+		mustServe = nil
 		mayFalter = append(mayFalter, nodes...)
-		nodes = nil
 	}
-	clusterFails := false
-	for _, group := range []Group{Updates, Reads} {
-		if lapse := l.lapse(Scope{Group: group}, since); lapse.Issued && lapse.State != Served {
-			all, clusterFails = append(all, lapse), clusterFails || lapse.State == NotServed
-		}
-	}
-	for _, node := range nodes {
-		if lapse := l.lapse(Scope{node, Any, ""}, since); lapse.State != Served && !l.driven && len(l.entries) > 0 {
+	all = l.clusterLapses(since)
+	clusterFails := slices.ContainsFunc(all, func(lapse Lapse) bool { return lapse.State == NotServed })
+	for _, node := range mustServe {
+		if lapse, found := l.silentNode(node, since); found {
 			all = append(all, lapse)
-		} else if lapse, found := l.groupLapse(node, since); found && !clusterFails {
-			all = append(all, lapse)
-		} else if lapse, found := l.faltering(node, since); found && !clusterFails {
+		} else if lapse, found := l.partialLapse(node, since); found && !clusterFails {
 			all = append(all, lapse)
 		}
 	}
@@ -65,17 +60,52 @@ func (l *Ledger) Lapses(nodes []string, since time.Duration) (all []Lapse) {
 		}
 	}
 	for _, kind := range l.kinds {
-		everywhere, found := l.kindLapse(kind, since)
-		if found {
-			all = append(all, everywhere)
+		all = append(all, l.lapsesOfKind(kind, mustServe, since)...)
+	}
+	return all
+}
+
+// clusterLapses returns the updates and the reads, if there have been any and no node has served them.
+func (l *Ledger) clusterLapses(since time.Duration) (all []Lapse) {
+	for _, group := range []Group{Updates, Reads} {
+		if lapse := l.lapse(Scope{Group: group}, since); lapse.Issued && lapse.State != Served {
+			all = append(all, lapse)
 		}
-		if found && everywhere.State == NotServed || !l.servedByAll(kind) {
-			continue
+	}
+	return all
+}
+
+// silentNode returns a node that has served nothing.
+func (l *Ledger) silentNode(node string, since time.Duration) (_ Lapse, found bool) {
+	if l.driven || len(l.entries) == 0 { // The load may never go to that node.
+		return Lapse{}, false
+	}
+	lapse := l.lapse(Scope{node, Any, ""}, since)
+	return lapse, lapse.State != Served
+}
+
+// partialLapse returns a group of requests of which a node serves none, or else one of which it serves few.
+func (l *Ledger) partialLapse(node string, since time.Duration) (_ Lapse, found bool) {
+	if lapse, found := l.groupLapse(node, since); found {
+		return lapse, true
+	}
+	return l.faltering(node, since)
+}
+
+// lapsesOfKind returns the lapses of one kind of request in the whole cluster and at each of the nodes.
+func (l *Ledger) lapsesOfKind(kind Scope, nodes []string, since time.Duration) (all []Lapse) {
+	if everywhere, found := l.kindLapse(kind, since); found {
+		all = append(all, everywhere)
+		if everywhere.State == NotServed { // That explains the failures at each node.
+			return all
 		}
-		for _, kind.Node = range nodes {
-			if lapse, found := l.kindLapse(kind, since); found {
-				all = append(all, lapse)
-			}
+	}
+	if !l.servedByAll(kind) {
+		return all
+	}
+	for _, node := range nodes {
+		if lapse, found := l.kindLapse(Scope{node, kind.Group, kind.Kind}, since); found {
+			all = append(all, lapse)
 		}
 	}
 	return all
@@ -86,7 +116,8 @@ func (l *Ledger) Lapses(nodes []string, since time.Duration) (all []Lapse) {
 func (l *Ledger) lapse(s Scope, since time.Duration) Lapse {
 	e := l.find(s)
 	lapse := Lapse{Scope: s, Status: e.status(since)}
-	if e.idle >= max(since, 1) && !l.anyKindFails(s, since) {
+	foundNothingToDo := e.idle >= max(since, 1)
+	if foundNothingToDo && !l.anyKindFails(s, since) {
 		lapse.State = Served
 	}
 	return lapse
@@ -102,43 +133,82 @@ func (l *Ledger) anyKindFails(group Scope, since time.Duration) bool {
 // groupLapse returns the reads of a node that serves only updates, or the reverse, unless a role explains that.
 func (l *Ledger) groupLapse(node string, since time.Duration) (Lapse, bool) {
 	for _, group := range []Group{Reads, Updates} {
-		lapse := l.lapse(Scope{node, group, ""}, since)
-		if lapse.State == Served || lapse.Declined || l.find(lapse.Scope).worked(l.around(lapse.Scope)) <= since {
-			continue
-		}
-		asked, reply := lapse.State == NotServed, lapse.Last.Reply
-		if !lapse.ServedBefore && (!asked || reply != opclass.TimedOut) {
-			continue
-		}
-		// A request that failed while the node was still starting says nothing about its role.
-		deliberate := asked && l.find(lapse.Scope).aroundServed > since
-		lapse.NeverDemoted = group == Updates && l.roles.peers[node]
-		if !deliberate || !l.roles.explains(lapse.Scope, reply) {
+		if lapse := l.lapse(Scope{node, group, ""}, since); l.owesGroup(lapse, since) {
+			lapse.NeverDemoted = group == Updates && l.roles.peers[node]
 			return lapse, true
 		}
 	}
 	return Lapse{}, false
 }
 
+// owesGroup reports whether a node should have served a group of requests since the given time, and has not.
+func (l *Ledger) owesGroup(lapse Lapse, since time.Duration) bool {
+	if lapse.State == Served || lapse.Declined {
+		return false
+	}
+	e := l.find(lapse.Scope)
+	if e.worked(l.around(lapse.Scope)) <= since { // The node serves nothing else either, which is a wider lapse.
+		return false
+	}
+	failed := lapse.State == NotServed
+	hangs := failed && lapse.Last.Reply == opclass.TimedOut
+	if !lapse.ServedBefore && !hangs { // It may never serve these requests.
+		return false
+	}
+	// A request that failed while the node was still starting says nothing about its role.
+	deliberate := failed && e.aroundServed > since
+	return !deliberate || !l.roles.explains(lapse.Scope, lapse.Last.Reply)
+}
+
 // kindLapse returns a kind that keeps failing while the requests around it are served, or a driver whose last run has failed.
 func (l *Ledger) kindLapse(s Scope, since time.Duration) (_ Lapse, found bool) {
-	lapse, e, around := l.lapse(s, since), l.find(s), l.around(s)
+	lapse := l.lapse(s, since)
+	e := l.find(s)
 	switch {
 	case len(e.failures) == 0:
-		unasked := s.Node == "" && s.Group != Runs && lapse.ServedBefore && e.answered() < since
-		return lapse, unasked && around.answers-e.aroundAsked < askedWithin && l.servesOthers(s, since)
+		return lapse, l.isAwaited(lapse, since)
 	case s.Group == Runs: // They are few and long, so one that hung since before the healing counts.
 		lapse.State = NotServed
 		return lapse, s.Node != "" || !l.servedAtSome(s, since)
-	case lapse.State == Served || !lapse.ServedBefore || !l.servesOthers(s, since):
+	case lapse.State == Served:
 		return lapse, false
-	case (around.answers-e.aroundFailed)*e.answers > expectedRequests*around.answers:
+	case !lapse.ServedBefore: // The system may lack this kind.
 		return lapse, false
-	case min(e.isolated, lapse.Failures) < minFailures:
+	case !l.servesOthers(s, since): // The lapse is that of the whole group.
+		return lapse, false
+	case l.hasStoppedFailing(s):
+		return lapse, false
+	case min(e.isolated, lapse.Failures) < minFailures: // It is too early to say.
 		lapse.State = NotObserved
 		return lapse, !lapse.Declined
 	}
 	return lapse, true
+}
+
+// isAwaited reports whether a kind without failures has not been sent since the given time, and may still be.
+func (l *Ledger) isAwaited(lapse Lapse, since time.Duration) bool {
+	if lapse.Node != "" || lapse.Group == Runs { // Nothing says that each node gets each kind, or that a driver runs again.
+		return false
+	}
+	e := l.find(lapse.Scope)
+	if !lapse.ServedBefore || e.answered() >= since {
+		return false
+	}
+	answersSinceAsked := l.around(lapse.Scope).answers - e.aroundAsked
+	return answersSinceAsked < askedWithin && l.servesOthers(lapse.Scope, since)
+}
+
+// hasStoppedFailing reports whether more than expectedRequests of a kind were due since its last failure, at its usual share of
+// the requests around it.
+func (l *Ledger) hasStoppedFailing(s Scope) bool {
+	e := l.find(s)
+	around := l.around(s)
+	if around.answers == 0 {
+		return false
+	}
+	answersSinceFailure := around.answers - e.aroundFailed
+	due := float64(answersSinceFailure*e.answers) / float64(around.answers)
+	return due > expectedRequests
 }
 
 // KindFails reports whether some kind of request that was served has since failed so often, each time after others were
@@ -149,10 +219,15 @@ func (l *Ledger) KindFails(nodes []string, times int) bool {
 	for _, kind := range l.kinds {
 		for _, node := range append([]string{""}, nodes...) {
 			s := Scope{node, kind.Group, kind.Kind}
-			if l.find(s).isolated < times || node != "" && (l.leaderOnly || !l.servedByAll(kind)) {
+			e := l.find(s)
+			if e.isolated < times {
 				continue
 			}
-			if _, found := l.kindLapse(s, l.find(s).served+1); found {
+			dependsOnRole := l.leaderOnly || !l.servedByAll(kind)
+			if node != "" && dependsOnRole {
+				continue
+			}
+			if _, found := l.kindLapse(s, e.served+1); found {
 				return true
 			}
 		}
@@ -174,7 +249,9 @@ func (l *Ledger) NodeFails(node string, lastServed Span) bool {
 func (l *Ledger) servesOthers(s Scope, since time.Duration) bool {
 	return slices.ContainsFunc(l.kinds, func(other Scope) bool {
 		e := l.find(Scope{s.Node, other.Group, other.Kind})
-		return (other.Group == s.Group || s.Group == Others) && e.served > since && len(e.failures) < minFailures
+		related := other.Group == s.Group || s.Group == Others
+		stillServed := e.served > since && len(e.failures) < minFailures
+		return related && stillServed
 	})
 }
 
@@ -188,13 +265,19 @@ func (l *Ledger) servedAtSome(kind Scope, since time.Duration) bool {
 
 // servedByAll reports whether serving the kind depends on no role.
 func (l *Ledger) servedByAll(kind Scope) bool {
-	return kind.Group == Runs || !l.roles.kinds[kind] && !l.neverServedAtSome(kind)
+	if kind.Group == Runs {
+		return true
+	}
+	return !l.roles.kinds[kind] && !l.neverServedAtSome(kind)
 }
 
 func (l *Ledger) neverServedAtSome(kind Scope) bool {
 	return slices.ContainsFunc(l.nodes, func(node string) bool {
 		e := l.find(Scope{node, kind.Group, kind.Kind})
-		return e.answers == 0 && e.requests > 0 && (len(e.failures) > 0 || kind.Group == Others)
+		neverServed := e.requests > 0 && e.answers == 0
+		// A refusal of a request that is not known to read or update is not among the failures.
+		mayHaveFailed := len(e.failures) > 0 || kind.Group == Others
+		return neverServed && mayHaveFailed
 	})
 }
 

@@ -87,12 +87,13 @@ func NewLedger(leaderOnly bool) *Ledger {
 
 // LedgerOf returns the ledger of the operations that a run had completed by the given time.
 func LedgerOf(run *history.Run, until time.Duration) *Ledger {
-	l, warmUp := NewLedger(run.Manifest.LeaderOnly), run.PhaseBegins(history.Faults)
+	l := NewLedger(run.Manifest.LeaderOnly)
+	warmUpEnd := run.PhaseBegins(history.Faults)
 	ordered := run.History.Unpacked() // A packed history is in the order of its keys.
 	for o := range ordered.Each() {
-		if o.Invoke >= warmUp {
+		if o.Invoke >= warmUpEnd {
 			l.EndWarmUp(run.Manifest.Roles)
-			warmUp = history.Never
+			warmUpEnd = history.Never
 		}
 		if o.Complete <= until {
 			l.Observe(o, run.Manifest.Kinds, run.Manifest.Timeout)
@@ -122,10 +123,12 @@ func (l *Ledger) Observe(o *history.Operation, kinds history.Kinds, timeout time
 }
 
 func (l *Ledger) observeKind(s Scope, o *history.Operation, request opclass.Request) {
-	kind, around := l.add(s), l.around(s)
+	kind := l.add(s)
+	around := l.around(s)
 	kind.aroundAsked = around.answers
 	refusedByDesign := request.Reply == opclass.Refused && opclass.MayRefuse(s.Kind)
-	notGranted := s.Kind == history.Acquire && !request.Acknowledged() // A request may wait for the lock until it times out.
+	// A request may wait for the lock until it times out.
+	notGranted := s.Kind == history.Acquire && !request.Acknowledged()
 	if request.Outcome == opclass.Declined || refusedByDesign || notGranted {
 		kind.declined = max(kind.declined, o.Invoke)
 		return
@@ -134,7 +137,8 @@ func (l *Ledger) observeKind(s Scope, o *history.Operation, request opclass.Requ
 }
 
 func (l *Ledger) observeGroup(s Scope, o *history.Operation, request opclass.Request) {
-	group, around := l.add(s), l.around(s)
+	group := l.add(s)
+	around := l.around(s)
 	if showsSteadiness(o, request) {
 		group.steadiness.note(o.Invoke, request)
 	}
@@ -156,7 +160,7 @@ func (l *Ledger) observeGroup(s Scope, o *history.Operation, request opclass.Req
 	}
 }
 
-// observeRun adds a run. A quick load has worked before the history began, and perhaps at every node.
+// observeRun adds a run. It counts for its node's drivers only if the load is known to work at every node.
 func (l *Ledger) observeRun(run driverrun.Run) {
 	l.driven = true
 	if !run.ShowsService() {
@@ -164,27 +168,42 @@ func (l *Ledger) observeRun(run driverrun.Run) {
 	}
 	for _, node := range slices.Compact([]string{"", run.Server()}) {
 		l.add(Scope{node, Any, ""}).note(&run.Operation, opclass.Failed, run.Succeeded(), &noRequests)
-		if node != "" && !run.Everywhere {
-			continue
+		if node == "" || run.Everywhere {
+			l.roles.peers[node] = true
+			l.observeDriver(Scope{node, Runs, history.Kind(run.Key)}, &run)
 		}
-		l.roles.peers[node] = true
-		// A driver that has never finished may not be meant to, unless the harness waits for it.
-		scope := Scope{node, Runs, history.Kind(run.Key)}
-		worked := run.Quick || run.Everywhere
-		if l.entries[scope] == nil && !run.Succeeded() && !worked && run.Purpose != driverrun.Recovery {
-			continue
-		}
-		e := l.add(scope)
-		if worked {
-			e.answers++
-		}
-		if run.Quick && !run.Checks {
-			e.steadiness.note(run.Invoke, requestOfRun(run))
-		}
-		run.Error = run.Problem()
-		e.note(&run.Operation, opclass.Failed, run.Succeeded(), &noRequests)
 	}
 }
+
+// observeDriver adds a run to the scope of its driver.
+func (l *Ledger) observeDriver(s Scope, run *driverrun.Run) {
+	if !l.isMeantToFinish(s, *run) {
+		return
+	}
+	e := l.add(s)
+	if workedBefore(*run) {
+		e.answers++
+	}
+	if run.Quick && !run.Checks {
+		e.steadiness.note(run.Invoke, requestOfRun(*run))
+	}
+	run.Error = run.Problem()
+	e.note(&run.Operation, opclass.Failed, run.Succeeded(), &noRequests)
+}
+
+// isMeantToFinish reports whether a driver's runs can fail at all. One that has never finished may be meant to run forever.
+func (l *Ledger) isMeantToFinish(s Scope, run driverrun.Run) bool {
+	if l.entries[s] != nil { // An earlier run has shown it.
+		return true
+	}
+	if run.Purpose == driverrun.Recovery { // The harness waits for it.
+		return true
+	}
+	return run.Succeeded() || workedBefore(run)
+}
+
+// workedBefore reports whether the load has succeeded before the history began, and perhaps at every node.
+func workedBefore(run driverrun.Run) bool { return run.Quick || run.Everywhere }
 
 // requestOfRun classifies a run, which fails as a whole and in one way.
 func requestOfRun(run driverrun.Run) opclass.Request {

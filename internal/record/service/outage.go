@@ -59,11 +59,13 @@ func (r *Record) Outages(nodes []string, span Span) (all []Outage) {
 		part := k.Within(span)
 		// The requests around the ends of a general outage make that of each key seem a little longer.
 		general := func(o Outage) bool {
-			return o.Class == k.Class && part.Length()-o.Within(part).Length() < min(2*r.interval, part.Length()/2)
+			beyond := part.Length() - o.Within(part).Length()
+			return o.Class == k.Class && beyond < min(2*r.interval, part.Length()/2)
 		}
 		o := Outage{Span: part, Class: k.Class, Key: k.Key, Certain: part.Within(Span{k.From, k.lastFailure}).Length()}
 		if k.ofKind {
-			o.Key, o.Kind = "", history.Kind(k.Key)
+			o.Key = ""
+			o.Kind = history.Kind(k.Key)
 		}
 		if part.Length() > 0 && !slices.ContainsFunc(whole, general) {
 			all = append(all, o)
@@ -78,15 +80,20 @@ func (r *Record) outage(class opclass.Class, nodes []string, span Span) Outage {
 	o := Outage{Span: span, Class: class}
 	switch {
 	case r.driven: // A run fails as a whole, and uses one node at a time.
-		o.Kind, o.Certain = history.DriverRun, span.Length()-2*r.usual()-r.interval
-		untried := xslices.Filter(nodes, func(node string) bool { return r.Timeline(class, []string{node}, span).Down() == 0 })
+		o.Kind = history.DriverRun
+		o.Certain = span.Length() - 2*r.usual() - r.interval // Each end is uncertain by the length of a run.
+		untried := xslices.Filter(nodes, func(node string) bool {
+			return r.Timeline(class, []string{node}, span).Down() == 0
+		})
 		if len(untried) > 0 {
-			o.Certain, o.Excuse = 0, "the load did not try "+plural.And(untried)
+			o.Certain = 0
+			o.Excuse = "the load did not try " + plural.And(untried)
 		}
 	case span.Length() >= Noticeable:
 		waiting := r.waiting(class, nodes, span)
 		if until := r.OverloadEnds(class, nodes, span); until > span.From {
-			waiting.From, o.Excuse = max(waiting.From, until), "Rashomon's clients may have overloaded the system (--rate)"
+			waiting.From = max(waiting.From, until)
+			o.Excuse = "Rashomon's clients may have overloaded the system (--rate)"
 		}
 		o.Certain = waiting.Length()
 	}
@@ -128,13 +135,18 @@ func (r *Record) OverloadEnds(class opclass.Class, nodes []string, outage Span) 
 	isSlow := func(q request) bool { return q.served() && q.Length() >= timeout/2 }
 	answers := xslices.Filter(during(Span{0, outage.From}, class), request.served)
 	slices.SortStableFunc(answers, func(a, b request) int { return cmp.Compare(b.From, a.From) })
-	if len(answers) < minFailures || xslices.Count(answers[:minFailures], isSlow) < minFailures {
+	latest := answers[:min(len(answers), minFailures)]
+	if xslices.Count(latest, isSlow) < minFailures { // The waits had not grown.
 		return outage.From
 	}
-	perTimeout := xslices.Count(during(Span{answers[0].From - timeout, answers[0].From + 1}, opclass.Classes[:]...), isSlow)
-	until, cost := outage.From+timeout, 2*timeout/time.Duration(perTimeout)
+	lastTimeout := Span{latest[0].From - timeout, latest[0].From + 1}
+	answersPerTimeout := xslices.Count(during(lastTimeout, opclass.Classes[:]...), isSlow)
+	costOfRequest := 2 * timeout / time.Duration(answersPerTimeout)
+	until := outage.From + timeout
 	for counted := outage.From; counted < until && until < outage.To; {
-		counted, until = until, until+cost*time.Duration(len(during(Span{counted, until}, opclass.Classes[:]...)))
+		arrived := len(during(Span{counted, until}, opclass.Classes[:]...))
+		counted = until
+		until += costOfRequest * time.Duration(arrived)
 	}
 	return min(until, outage.To)
 }

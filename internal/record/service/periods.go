@@ -61,7 +61,9 @@ func periodsOf(requests []request, interval, timeout time.Duration) (periods []p
 		}
 		if g.Length() >= Noticeable {
 			later := invoked(served, Span{g.To, lastReply})
-			usual := max(medianLatency(answers[max(i-neighbors, 0):i]), medianLatency(later[:min(len(later), laterNeighbors)]))
+			usualBefore := medianLatency(answers[max(i-neighbors, 0):i])
+			usualAfter := medianLatency(later[:min(len(later), laterNeighbors)])
+			usual := max(usualBefore, usualAfter)
 			g.patience = Noticeable + stallFactor*usual
 		}
 		b.addGap(g, g.failures(invoked(requests, g.Span)))
@@ -96,9 +98,7 @@ func (g gap) failures(asked []request) (spans []Span) {
 		if q.served() && waited.Length() < g.patience {
 			continue
 		}
-		// A request that the node had dropped goes on waiting after the node has recovered.
-		answeredPromptly := g.after != nil && g.after.Length() < g.patience/2
-		if answeredPromptly && q.From < g.after.From && g.after.From < q.To {
+		if g.wasDropped(q) {
 			waited.To = waited.From
 		}
 		anyConnected = anyConnected || q.connected
@@ -109,6 +109,16 @@ func (g gap) failures(asked []request) (spans []Span) {
 		return nil
 	}
 	return spans
+}
+
+// wasDropped reports whether a request went on waiting after the node had recovered, so that it shows only its own beginning.
+func (g gap) wasDropped(q request) bool {
+	if g.after == nil {
+		return false
+	}
+	answeredPromptly := g.after.Length() < g.patience/2
+	overtaken := q.From < g.after.From && g.after.From < q.To
+	return answeredPromptly && overtaken
 }
 
 // A builder appends periods.

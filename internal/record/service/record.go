@@ -26,9 +26,11 @@ type Record struct {
 	nodes    []string // that clients went through, sorted
 	series   [len(opclass.Classes)]map[string]*series
 	keys     []KeyOutage
-	counted  iter.Seq2[*history.Operation, opclass.Request] // those that show whether their class was served
-	driven   bool                                           // whether the requests are runs of a load
+	counted  requestSeq // those that show whether their class was served
+	driven   bool       // whether the requests are runs of a load
 }
+
+type requestSeq = iter.Seq2[*history.Operation, opclass.Request]
 
 // A series has the requests of one class to one node, in the order of invocation.
 type series struct {
@@ -48,6 +50,12 @@ type request struct {
 
 func (q request) served() bool { return q.reply == opclass.Answered }
 
+// repeats reports whether both requests were served, and so close together that this one adds nothing.
+func (q request) repeats(earlier request) bool {
+	apart := max(q.From-earlier.From, (q.To - earlier.To).Abs())
+	return q.served() && earlier.served() && apart < resolution
+}
+
 // Of measures a run. Only the operations of each key have to be in order, as they are in a packed history.
 func Of(run *history.Run) *Record {
 	driven := run.Manifest.Drivers == history.DrivenAlone
@@ -59,29 +67,52 @@ func Of(run *history.Run) *Record {
 		}
 	}
 	r := &Record{run: run, end: LoadEnd(run), driven: driven}
-	supported, asked, connected := map[history.Kind]bool{}, map[string]bool{}, map[int]time.Duration{}
-	for o := range run.History.Each() {
-		asked[o.Node] = true
-		if first, known := connected[o.Process]; o.Answered() && (!known || o.Invoke < first) {
-			connected[o.Process] = o.Invoke
-		}
-		if o.Answered() && !supported[o.Kind] {
-			supported[o.Kind] = true
-		}
-	}
+	seen := survey(run)
 	for _, node := range run.Members(0) {
 		if driven && topology.Of(run.Manifest).Serves(node) { // The load may never have tried it.
-			asked[node] = true
+			seen.asked[node] = true
 		}
 	}
-	r.nodes = slices.Sorted(maps.Keys(asked))
+	r.nodes = slices.Sorted(maps.Keys(seen.asked))
 	r.interval = intervalOf(run, len(r.nodes))
-	r.counted = func(yield func(*history.Operation, opclass.Request) bool) {
+	r.counted = countedRequests(run, r.end, seen.supported)
+	r.fillSeries(seen.connected)
+	r.follow(newKeys(r))
+	return r
+}
+
+// An overview has what must be known of the whole history before any request can be classified.
+type overview struct {
+	asked     map[string]bool       // the nodes
+	supported map[history.Kind]bool // the kinds that were ever answered
+	connected map[int]time.Duration // when each process invoked its first request that was answered
+}
+
+func survey(run *history.Run) overview {
+	seen := overview{map[string]bool{}, map[history.Kind]bool{}, map[int]time.Duration{}}
+	for o := range run.History.Each() {
+		seen.asked[o.Node] = true
+		if !o.Answered() {
+			continue
+		}
+		if first, known := seen.connected[o.Process]; !known || o.Invoke < first {
+			seen.connected[o.Process] = o.Invoke
+		}
+		seen.supported[o.Kind] = true
+	}
+	return seen
+}
+
+// countedRequests returns those before the end that show whether their class was served.
+func countedRequests(run *history.Run, end time.Duration, supported map[history.Kind]bool) requestSeq {
+	return func(yield func(*history.Operation, opclass.Request) bool) {
 		for o := range run.History.Each() {
 			q, sent := opclass.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
-			_, measured := q.Measured()
-			lacked := q.Conditional && !supported[o.Kind]
-			if !sent || !measured || lacked || o.Invoke >= r.end {
+			if _, measured := q.Measured(); !sent || !measured {
+				continue
+			}
+			systemLacksKind := q.Conditional && !supported[o.Kind]
+			if systemLacksKind || o.Invoke >= end {
 				continue
 			}
 			if !yield(o, q) {
@@ -89,7 +120,10 @@ func Of(run *history.Run) *Record {
 			}
 		}
 	}
+}
 
+// fillSeries divides the counted requests by class and node.
+func (r *Record) fillSeries(connected map[int]time.Duration) {
 	for _, class := range opclass.Classes {
 		r.series[class] = map[string]*series{}
 		for _, node := range r.nodes {
@@ -105,12 +139,9 @@ func Of(run *history.Run) *Record {
 	}
 	for _, class := range opclass.Classes {
 		for _, s := range r.series[class] {
-			s.complete(r.interval, run.Manifest.Timeout)
+			s.complete(r.interval, r.run.Manifest.Timeout)
 		}
 	}
-
-	r.follow(newKeys(r))
-	return r
 }
 
 // WithKinds adds the outages of single kinds of operations, such as compare-and-set. The history must not be packed.
@@ -135,11 +166,11 @@ func (r *Record) follow(keys *Keys) {
 // complete orders the requests, leaves out the answers that are too close to matter, and derives the rest.
 func (s *series) complete(interval, timeout time.Duration) {
 	slices.SortFunc(s.requests, func(a, b request) int {
-		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To), cmp.Compare(a.process, b.process), cmp.Compare(a.reply, b.reply))
+		return cmp.Or(compareSpans(a.Span, b.Span), cmp.Compare(a.process, b.process), cmp.Compare(a.reply, b.reply))
 	})
 	kept := s.requests[:0]
 	for _, q := range s.requests {
-		if n := len(kept); n > 0 && q.served() && kept[n-1].served() && max(q.From-kept[n-1].From, (q.To-kept[n-1].To).Abs()) < resolution {
+		if n := len(kept); n > 0 && q.repeats(kept[n-1]) {
 			continue
 		}
 		kept = append(kept, q)
@@ -148,7 +179,8 @@ func (s *series) complete(interval, timeout time.Duration) {
 		}
 	}
 	slices.Sort(s.answers)
-	s.requests, s.periods = kept, periodsOf(kept, interval, timeout)
+	s.requests = kept
+	s.periods = periodsOf(kept, interval, timeout)
 }
 
 // lastAnswers implements answerLog.

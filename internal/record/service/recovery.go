@@ -14,39 +14,64 @@ import (
 // The system is whole when it serves every class and every key, each node serves what it did before the fault unless it
 // refuses that from then on, and no replica lacks the updates from before the healing or just after it.
 func (r *Record) Recovered(before, rest Span, lags Lags) time.Duration {
-	nodes, whole := r.run.Members(rest.From), rest.From
+	nodes := r.run.Members(rest.From)
 	if len(nodes) == 0 { // as in an imported history
 		nodes = r.nodes
 	}
+	whole := max(r.classesRecovered(nodes, rest), r.nodesRecovered(nodes, before, rest), r.keysRecovered(rest))
+	if whole == history.Never {
+		return whole
+	}
+	warmUp := Span{0, r.run.PhaseBegins(history.Faults)}
+	return max(whole, lags.caughtUp(warmUp, rest, whole, silence(r.interval, 0)))
+}
+
+// classesRecovered returns when the nodes together served each class that the system ever served. That is history.Never if
+// they were asked for none.
+func (r *Record) classesRecovered(nodes []string, rest Span) time.Duration {
+	recovered := rest.From
 	asked := false
 	for _, class := range opclass.Classes {
 		if r.Requests(class, nodes, rest).Count() > 0 && r.Requests(class, r.nodes, r.Load()).Served() {
-			asked, whole = true, max(whole, r.outageEnd(class, nodes, rest))
+			asked = true
+			recovered = max(recovered, r.outageEnd(class, nodes, rest))
 		}
 	}
 	if !asked {
 		return history.Never
 	}
+	return recovered
+}
+
+// nodesRecovered returns when each node served again, or when any did if only the leader has to.
+func (r *Record) nodesRecovered(nodes []string, before, rest Span) (recovered time.Duration) {
 	if r.run.Manifest.LeaderOnly {
-		whole = max(whole, min(r.resumed(opclass.Reads, nodes, rest), r.resumed(opclass.Updates, nodes, rest)))
-	} else {
-		for _, node := range nodes {
-			whole = max(whole, r.nodeRecovered(node, before, rest))
-		}
+		return r.resumedAny(nodes, rest)
 	}
+	for _, node := range nodes {
+		recovered = max(recovered, r.nodeRecovered(node, before, rest))
+	}
+	return recovered
+}
+
+// keysRecovered returns when the last key was served again that was failing at the start of the rest.
+func (r *Record) keysRecovered(rest Span) (recovered time.Duration) {
 	for _, k := range r.keys {
-		if k.From > rest.From+2*r.interval || k.To <= rest.From {
+		beganLater := k.From > rest.From+silence(r.interval, 0)
+		if beganLater || k.To <= rest.From {
 			continue
 		}
 		if !k.Ended || k.To > rest.To {
 			return history.Never
 		}
-		whole = max(whole, k.To)
+		recovered = max(recovered, k.To)
 	}
-	if whole == history.Never {
-		return whole
-	}
-	return max(whole, lags.caughtUp(Span{0, r.run.PhaseBegins(history.Faults)}, rest, whole, silence(r.interval, 0)))
+	return recovered
+}
+
+// resumedAny is like resumed for whichever class came first.
+func (r *Record) resumedAny(nodes []string, rest Span) time.Duration {
+	return min(r.resumed(opclass.Reads, nodes, rest), r.resumed(opclass.Updates, nodes, rest))
 }
 
 // resumed returns when the nodes first served a class during the rest, or history.Never. If they served the first request,
@@ -62,19 +87,25 @@ func (r *Record) resumed(class opclass.Class, nodes []string, rest Span) time.Du
 // outageEnd is like resumed, but returns the start of the rest unless a request failed before the first answer.
 func (r *Record) outageEnd(class opclass.Class, nodes []string, rest Span) time.Duration {
 	asked := r.Requests(class, nodes, rest)
-	if asked.Served() && r.Timeline(class, nodes, Span{asked.Open.From, asked.FirstAnswer + 1}).Down() < min(Noticeable, (asked.FirstAnswer-asked.Open.From)/2) {
+	if !asked.Served() {
+		return history.Never
+	}
+	waited := asked.FirstAnswer - asked.Open.From
+	down := r.Timeline(class, nodes, Span{asked.Open.From, asked.FirstAnswer + 1}).Down()
+	if down < min(Noticeable, waited/2) {
 		return rest.From
 	}
 	return asked.FirstAnswer
 }
 
 func (r *Record) nodeRecovered(node string, before, rest Span) (recovered time.Duration) {
-	only, after := []string{node}, r.stateOf(node, rest)
+	only := []string{node}
+	after := r.stateOf(node, rest)
 	if after == NotServed && r.stateOf(node, before) == Served {
 		return history.Never
 	}
 	if after == Served {
-		recovered = min(r.resumed(opclass.Reads, only, rest), r.resumed(opclass.Updates, only, rest))
+		recovered = r.resumedAny(only, rest)
 	}
 	for _, class := range opclass.Classes {
 		// A node that refused updates before it became the primary has not taken that long to recover.

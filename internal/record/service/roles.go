@@ -36,7 +36,8 @@ func (r roles) explains(s Scope, reply opclass.Reply) bool {
 	if s.Group == Updates && r.peers[s.Node] {
 		return false
 	}
-	return r.replies[roleReply{s.Group, reply}] || s.Group == Updates && reply == opclass.Refused
+	mayBeDemoted := s.Group == Updates && reply == opclass.Refused
+	return mayBeDemoted || r.replies[roleReply{s.Group, reply}]
 }
 
 type roleReply struct {
@@ -53,7 +54,8 @@ func (l *Ledger) EndWarmUp(declared map[string]string) {
 		leaderOnly: l.leaderOnly,
 	}
 	for scope, e := range l.entries {
-		isLoad, isNode := scope.Group == Runs && scope.Node == "", scope.Group != Runs && scope.Node != ""
+		isLoad := scope.Group == Runs && scope.Node == ""
+		isNode := scope.Group != Runs && scope.Node != ""
 		if (isLoad || isNode) && e.steadiness.isReliable(scope) {
 			l.roles.reliable[l.roles.pooled(scope)] = true
 		}
@@ -65,7 +67,9 @@ func (l *Ledger) EndWarmUp(declared map[string]string) {
 		alike := xslices.Filter(l.nodes, func(other string) bool { return declared[other] == declared[node] })
 		l.roles.peers[node] = l.acceptSideBySide(l.nodes) || l.acceptSideBySide(alike)
 		for _, s := range []Scope{{node, Reads, ""}, {node, Updates, ""}} {
-			if e := l.find(s); e.answers == 0 && l.around(s).answers > 0 {
+			e := l.find(s)
+			servesOnlyOthers := e.answers == 0 && l.around(s).answers > 0
+			if servesOnlyOthers {
 				l.roles.replies[roleReply{s.Group, e.last.Reply}] = true
 			}
 		}
@@ -75,7 +79,10 @@ func (l *Ledger) EndWarmUp(declared map[string]string) {
 
 // acceptSideBySide reports whether several nodes all accept updates. One that refuses the keys of other shards does not.
 func (l *Ledger) acceptSideBySide(nodes []string) bool {
-	const answersPerRefusal, fewestAnswers = 10, 3
+	const (
+		answersPerRefusal = 10 // A peer may refuse a few updates, as in a conflict.
+		fewestAnswers     = 3  // One or two may have come during a change of primary.
+	)
 	return len(nodes) > 1 && !slices.ContainsFunc(nodes, func(node string) bool {
 		e := l.find(Scope{node, Updates, ""})
 		return e.answers < max(fewestAnswers, answersPerRefusal*e.refusals)

@@ -28,8 +28,10 @@ func Interval(rate float64, nodes int) time.Duration {
 	if rate <= 0 {
 		return DefaultInterval
 	}
-	const classes = 2
-	return max(DefaultInterval, time.Duration(float64(classes*nodes)/(observedShare*rate)*float64(time.Second)))
+	const classes = 2 // reads and updates
+	observations := float64(classes * nodes)
+	seconds := observations / (observedShare * rate)
+	return max(DefaultInterval, time.Duration(seconds*float64(time.Second)))
 }
 
 // Pause returns the time until the next observation of an outage or a lag that has lasted for the given time. It grows,
@@ -50,6 +52,12 @@ func (s Span) Contains(t time.Duration) bool { return s.From <= t && t < s.To }
 
 // Within returns the part of the span that is in the other one.
 func (s Span) Within(other Span) Span { return Span{max(s.From, other.From), min(s.To, other.To)} }
+
+// compareStarts orders spans by their beginnings.
+func compareStarts(a, b Span) int { return cmp.Compare(a.From, b.From) }
+
+// compareSpans orders spans by their beginnings, and then by their ends.
+func compareSpans(a, b Span) int { return cmp.Or(compareStarts(a, b), cmp.Compare(a.To, b.To)) }
 
 func total(spans []Span) time.Duration { return xslices.Sum(spans, Span.Length) }
 

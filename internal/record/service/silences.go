@@ -18,7 +18,19 @@ type Silence struct {
 
 // exceeds reports whether the silence is too long. Requests that all failed at once may have shared a connection.
 func (s *Silence) exceeds(limit time.Duration) bool {
-	return s.Requests >= minFailures && s.Last.Invoke > s.First.Complete && s.Last.Complete-s.First.Invoke >= limit
+	atOnce := s.Last.Invoke <= s.First.Complete
+	return s.Requests >= minFailures && !atOnce && s.span().Length() >= limit
+}
+
+func (s *Silence) span() Span { return Span{s.First.Invoke, s.Last.Complete} }
+
+func (s *Silence) add(class opclass.Class, o *history.Operation) {
+	if s.Requests == 0 {
+		s.Class = class
+		s.First = *o
+	}
+	s.Requests++
+	s.Last = *o
 }
 
 // Silences returns each node's first silence after the warm-up that reached the limit, and the number of answers. It leaves out
@@ -41,21 +53,22 @@ func Silences(run *history.Run, limit time.Duration, exempt func(node string) []
 		if mayLackKind || !slices.Contains(opclass.Classes[:], q.Class) {
 			continue
 		}
-		class, answered := q.Class, q.Reply == opclass.Answered
+		answered := q.Reply == opclass.Answered
 		if !node.mustAnswer(o, answered) || o.Invoke < begin {
 			continue
 		}
-		current := &node.silences[class]
+		current := &node.silences[q.Class]
 		if answered {
 			answers++
 			*current = Silence{}
 			continue
 		}
-		if current.Requests == 0 {
-			current.Class, current.First = class, *o
+		current.add(q.Class, o)
+		if !current.exceeds(limit) {
+			continue
 		}
-		current.Requests, current.Last = current.Requests+1, *o
-		if current.exceeds(limit) && record().OverloadEnds(class, []string{o.Node}, Span{current.First.Invoke, o.Complete}) <= o.Complete-limit {
+		overloadEnd := record().OverloadEnds(q.Class, []string{o.Node}, current.span())
+		if overloadEnd <= o.Complete-limit {
 			found = append(found, *current)
 			delete(nodes, o.Node)
 		}

@@ -42,7 +42,7 @@ func (t Timeline) Longest() (longest Span) {
 // LongestSilence returns the longest time in which the group was not seen to serve. No outage can have been longer.
 func (t Timeline) LongestSilence() (longest time.Duration) {
 	parts := slices.Concat(t.Outages, t.Unmeasured)
-	slices.SortFunc(parts, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
+	slices.SortFunc(parts, compareStarts)
 	var joined []Span
 	for _, part := range parts {
 		joined = extend(joined, part)
@@ -56,37 +56,53 @@ func (t Timeline) Resumes(outage Span) bool {
 	return outage.To < t.To && !slices.Contains(t.Unmeasured, Span{outage.To, t.To})
 }
 
-// Timeline returns when the nodes served a class during the span.
-func (r *Record) Timeline(class opclass.Class, nodes []string, span Span) Timeline {
-	type change struct {
-		at    time.Duration
-		state state
-		by    int
-	}
-	var changes []change
+// A change is the beginning or the end of a period.
+type change struct {
+	at    time.Duration
+	state state
+	by    int // what it adds to the number of nodes in that state
+}
+
+// changes returns those of all the nodes during the span, in the order of time.
+func (r *Record) changes(class opclass.Class, nodes []string, span Span) (all []change) {
+	add := func(part Span, s state) { all = append(all, change{part.From, s, 1}, change{part.To, s, -1}) }
 	for _, s := range r.seriesOf(class, nodes) {
 		// Between two requests, the time of a change is a guess. It is not guessed that a node served without any answer.
-		asked := invoked(s.requests, span)
-		silent := len(asked) > 0 && !slices.ContainsFunc(asked, func(q request) bool { return q.served() && q.To < span.To })
-		failed := silent && slices.ContainsFunc(s.periods, func(p period) bool { return p.state == down && p.Within(span).Length() > 0 })
+		failed := s.onlyFailed(span)
 		for _, p := range s.periods {
 			if failed && p.state == up {
 				p.state = down
 			}
 			if part := p.Within(span); part.Length() > 0 {
-				changes = append(changes, change{part.From, p.state, 1}, change{part.To, p.state, -1})
+				add(part, p.state)
 			}
 		}
 	}
 	if class == opclass.Updates {
 		for _, stop := range r.standstills(nodes, span) {
-			changes = append(changes, change{stop.From, allDown, 1}, change{stop.To, allDown, -1})
+			add(stop, allDown)
 		}
 	}
-	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Compare(a.at, b.at) })
-	t, since := Timeline{Span: span}, span.From
+	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.at, b.at) })
+	return all
+}
+
+// onlyFailed reports whether the node was asked during the span, was down, and answered nothing before its end.
+func (s *series) onlyFailed(span Span) bool {
+	asked := invoked(s.requests, span)
+	answeredInTime := func(q request) bool { return q.served() && q.To < span.To }
+	if len(asked) == 0 || slices.ContainsFunc(asked, answeredInTime) {
+		return false
+	}
+	return slices.ContainsFunc(s.periods, func(p period) bool { return p.state == down && p.Within(span).Length() > 0 })
+}
+
+// Timeline returns when the nodes served a class during the span.
+func (r *Record) Timeline(class opclass.Class, nodes []string, span Span) Timeline {
+	t := Timeline{Span: span}
+	since := span.From
 	var nodesIn [allDown + 1]int
-	for _, c := range append(changes, change{at: span.To}) {
+	for _, c := range append(r.changes(class, nodes, span), change{at: span.To}) {
 		switch part := (Span{since, c.at}); {
 		case nodesIn[allDown] > 0:
 			t.Outages = extend(t.Outages, part)
@@ -112,7 +128,9 @@ func (r *Record) Timeline(class opclass.Class, nodes []string, span Span) Timeli
 // for no update in that time is then not assumed to have served them.
 func (r *Record) standstills(nodes []string, span Span) (found []Span) {
 	for _, outage := range r.Timeline(opclass.Reads, nodes, span).Outages {
-		stop, middle, failed := outage, outage.From+outage.Length()/2, false
+		stop := outage
+		middle := outage.From + outage.Length()/2
+		failed := false
 		for _, s := range r.seriesOf(opclass.Updates, nodes) {
 			for _, q := range invoked(s.requests, Span{outage.From - r.run.Manifest.Timeout, outage.To}) {
 				switch {
@@ -125,7 +143,9 @@ func (r *Record) standstills(nodes []string, span Span) (found []Span) {
 				}
 			}
 		}
-		if failed && stop.Length() >= Noticeable && 4*stop.Length() >= 3*outage.Length() {
+		// Updates may stop a little later than reads, and resume a little earlier.
+		coversThreeQuarters := 4*stop.Length() >= 3*outage.Length()
+		if failed && stop.Length() >= Noticeable && coversThreeQuarters {
 			found = append(found, stop)
 		}
 	}
