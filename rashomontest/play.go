@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/scenario"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -47,8 +48,9 @@ func Play(t testing.TB, system System, steps func(*Scenario)) {
 }
 
 func (s System) scenarioTrial(t testing.TB, steps func(*Scenario)) (harness.Trial, error) {
+	onlyDrivers := workloadtable.Of(s.Workload).Load == workloadtable.ByDrivers
 	config := scenario.Config{
-		T: t, Beside: s.Workload != "" && s.Workload != driverrun.Workload, Driven: !s.Drivers.isZero(),
+		T: t, Beside: s.Workload != "" && !onlyDrivers, Driven: !s.Drivers.isZero(),
 		Steps: func(run *scenario.Run) { steps(&Scenario{run, run}) },
 	}
 	switch {

@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // A System is a replicated server and its client. It needs one of Package, Command, Image, Containers, Compose and Main,
@@ -203,10 +203,11 @@ func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Targe
 func (s System) validate(hasSteps bool) error {
 	hasLoad := s.load(hasSteps) != description.Load{}
 	isObserved := s.describeRoles().HasLeader() || s.Probe.Read != nil || len(s.LogPatterns) > 0
+	wantsNoLoad := workloadtable.Of(s.Workload).Load == workloadtable.Unloaded
 	switch {
 	case s.Dial == nil && s.Model != nil:
 		return errors.New("a System needs Dial")
-	case !hasLoad && !isObserved && s.Workload != driverrun.NoLoad:
+	case !hasLoad && !isObserved && !wantsNoLoad:
 		return errors.New(`a System needs Dial; if its nodes take no requests, set Leader, Probe or LogPatterns, or the Workload "none"`)
 	case s.Model != nil && (s.Workload != "" || s.Guarantees != nil):
 		return errors.New(`System.Workload and Guarantees do not apply to a Model; to allow its violations, add "disorder" to Allow`)

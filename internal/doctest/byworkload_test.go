@@ -36,7 +36,6 @@ var workloadsAndModels = subject{
 		"internal/record/driverrun/driverrun.go:IsUnloaded": "defines the name that the table uses",
 		"targets/etcd/client.go:UsePayloads":                "says what one client supports",
 		"targets/lww/lww.go:claim":                          "says what one system claims for each workload",
-		"rashomontest":                                      "does not use the table yet",
 	},
 }
 
