@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/modeltable"
+	"github.com/rashomon-io/rashomon/internal/record/phrases"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -91,7 +92,7 @@ func (d dataCheck) waitAdvice(v anomaly.Violation, waited time.Duration) string 
 	switch {
 	case d.holdsNone: // The check of deferred work names its own wait.
 	case d.report == nil || d.report.MayArrive(v.Key):
-		return fmt.Sprintf(" The wait for late updates reached its limit %s after the load stopped; if the system needs longer, raise --settle-timeout.", sentence.Seconds(waited))
+		return " " + phrases.WaitLonger(sentence.Seconds(waited))
 	case d.report.Conflicts(v.Key):
 		return " The replicas had both updates and kept different ones, so they need a rule that resolves conflicts."
 	}

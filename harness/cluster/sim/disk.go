@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/sparse"
+	"github.com/rashomon-io/rashomon/internal/record/phrases"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -67,7 +68,8 @@ const maxUnsyncedNames = 100
 func (d *disk) changedName(text string) {
 	d.meter.ChangedName()
 	d.trace.Record("%s", text)
-	d.unsyncedNames = append(d.unsyncedNames[max(len(d.unsyncedNames)-maxUnsyncedNames, 0):], lossy.Undone(text+d.meter.By()))
+	recent := d.unsyncedNames[max(len(d.unsyncedNames)-maxUnsyncedNames, 0):]
+	d.unsyncedNames = append(recent, phrases.UndoneChange(text, d.meter.CurrentCaller()))
 }
 
 // Activity returns what has happened to the disk since it was created.

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/paths"
+	"github.com/rashomon-io/rashomon/internal/record/phrases"
 	"github.com/rashomon-io/rashomon/internal/record/rowof"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
@@ -122,7 +123,7 @@ func lost(inject history.Event, after *cluster.Activity) (sentences []string) {
 	}
 	for _, node := range inject.Nodes {
 		for _, sentence := range after.Disks[node].Lost {
-			sentences = append(sentences, node+" "+sentence)
+			sentences = append(sentences, phrases.AtNode(node, sentence))
 		}
 	}
 	return sentences

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/phrases"
 )
 
 // WitnessLines returns a line for each operation, in aligned columns. About is as in [Call].
@@ -77,7 +78,7 @@ func Call(o history.Operation, about []int64) string {
 	if text, ok := kvop.Describe(&o); ok {
 		return oneline.Escape(text, 300)
 	}
-	if strings.ContainsAny(string(o.Kind), " (") { // a Porcupine model has described it
+	if phrases.IsDescription(string(o.Kind)) {
 		return string(o.Kind)
 	}
 	var arguments []string

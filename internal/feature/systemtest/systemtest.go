@@ -3,7 +3,6 @@ package systemtest
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -11,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/record/phrases"
 )
 
 // Containers returns the docker world. It returns nil unless the program imports rashomontest/containers, which
@@ -27,7 +27,7 @@ func Advice(claim history.Claim, result checker.Result) (rows []summary.Row) {
 	if failed && slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return slices.Contains(tooSlow, v.Anomaly) }) {
 		add("--recovery-timeout is System.Timeouts.Recovery")
 	}
-	advisesWaiting := func(v anomaly.Violation) bool { return strings.Contains(v.Sentence, "--settle-timeout") }
+	advisesWaiting := func(v anomaly.Violation) bool { return phrases.AdvisesWaiting(v.Sentence) }
 	if result.Statistics.Settling < 0 && (undecided || failed && slices.ContainsFunc(result.Foremost(claim), advisesWaiting)) {
 		add("--settle-timeout is System.Timeouts.Settle")
 	}

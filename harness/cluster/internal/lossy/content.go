@@ -214,7 +214,7 @@ func (c *Content) WriteAt(p []byte, at int64) (int, error) {
 	}
 	if n > 0 {
 		c.meter.Wrote(n)
-		c.remember(at, at+int64(n), c.meter.By())
+		c.remember(at, at+int64(n), c.meter.CurrentCaller())
 	}
 	return n, err
 }

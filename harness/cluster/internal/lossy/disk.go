@@ -245,8 +245,7 @@ func (d *Disk) record(do func() (Change, error)) error {
 		return err
 	}
 	d.meter.ChangedName()
-	change.by = d.meter.By()
-	change.Text += change.by
+	change.caller = d.meter.CurrentCaller()
 	d.journal.add(change, d.meter.NameChanges())
 	if change.Creates {
 		delete(d.layouts, change.File) // the host has reused the ID

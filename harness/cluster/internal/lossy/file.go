@@ -3,6 +3,8 @@ package lossy
 import (
 	"errors"
 	"sync"
+
+	"github.com/rashomon-io/rashomon/internal/record/phrases"
 )
 
 // A File is a regular file that is open or not synced. Reads go to its Backing, after
@@ -143,7 +145,7 @@ func (f *File) Changing(from, to int64) error {
 	defer f.mu.Unlock()
 	f.disk.meter.Wrote(int(to - from))
 	f.disk.changedInode(f.id, attributes)
-	f.content.remember(from, to, " to mapped memory")
+	f.content.remember(from, to, phrases.MappedMemory)
 	return f.content.touch(from, to, false)
 }
 

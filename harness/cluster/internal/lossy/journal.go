@@ -5,6 +5,8 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+
+	"github.com/rashomon-io/rashomon/internal/record/phrases"
 )
 
 // A Change is the creation, removal or renaming of a name.
@@ -15,8 +17,8 @@ type Change struct {
 	Release func()
 
 	// Text describes the change, as in "state.tmp: renamed to state".
-	Text string
-	by   string // see Meter.By
+	Text   string
+	caller string // see Meter.CurrentCaller
 
 	// Names are the directory entries that change.
 	Names []Name
@@ -188,7 +190,8 @@ func (j *journal) undoAfter(number int64) (undone []string, committed int64, err
 		if c.number <= j.committed {
 			committed++
 		}
-		undone, err = append(undone, Undone(c.Text)), errors.Join(err, c.Undo())
+		undone = append(undone, phrases.UndoneChange(c.Text, c.caller))
+		err = errors.Join(err, c.Undo())
 	}
 	slices.Reverse(undone)
 	return undone, committed, err

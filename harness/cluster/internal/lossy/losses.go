@@ -1,11 +1,10 @@
 package lossy
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/record/phrases"
 )
 
 // This file describes what a power loss has discarded.
@@ -21,25 +20,25 @@ const (
 type write struct {
 	from, to int64
 	epoch    int64
-	how      string // completes "written"
+	caller   string
 }
 
 // A loss sums up the writes of one caller to one file.
 type loss struct {
-	how           string
+	caller        string
 	written, lost int64
 }
 
 // remember adds an unsynced write.
-func (c *Content) remember(from, to int64, how string) {
-	if n := len(c.pending); n > 0 && c.pending[n-1] == (write{c.pending[n-1].from, from, c.epoch, how}) {
+func (c *Content) remember(from, to int64, caller string) {
+	if n := len(c.pending); n > 0 && c.pending[n-1] == (write{c.pending[n-1].from, from, c.epoch, caller}) {
 		c.pending[n-1].to = to
 		return
 	}
 	if len(c.pending) == maxPending {
 		c.pending = slices.Delete(c.pending, 0, maxPending/2)
 	}
-	c.pending = append(c.pending, write{from, to, c.epoch, how})
+	c.pending = append(c.pending, write{from, to, c.epoch, caller})
 }
 
 // forgetFlushed removes the writes that a flush has made durable.
@@ -52,7 +51,7 @@ func (c *Content) forgetFlushed(f *Flush) {
 // flushSpared makes the writes durable that a power loss must keep.
 func (c *Content) flushSpared() {
 	for _, w := range slices.Clone(c.pending) {
-		if c.meter.spares(w.how) {
+		if c.meter.keepsChangesOf(w.caller) {
 			c.BeginFlush(w.from, w.to).Finish()
 		}
 	}
@@ -62,16 +61,16 @@ func (c *Content) flushSpared() {
 func (d *Disk) lastSpared(kept int64) int64 {
 	last := kept
 	for _, c := range d.journal.changes {
-		if c.number > kept && d.meter.spares(c.by) {
+		if c.number > kept && d.meter.keepsChangesOf(c.caller) {
 			last = c.number
 		}
 	}
 	return last
 }
 
-// spares takes a result of By.
-func (m *Meter) spares(by string) bool {
-	return m.Spares != nil && m.Spares(strings.TrimPrefix(by, " by "))
+// keepsChangesOf reports whether a power loss must keep the unsynced changes of a caller.
+func (m *Meter) keepsChangesOf(caller string) bool {
+	return m.Spares != nil && m.Spares(caller)
 }
 
 // sumUpLosses finds the writes that were in the lost sectors, which are sorted, or beyond the durable length.
@@ -86,9 +85,10 @@ func (c *Content) sumUpLosses(sectors []int64) {
 		if lost == 0 {
 			continue
 		}
-		i := slices.IndexFunc(c.losses, func(l loss) bool { return l.how == w.how })
+		i := slices.IndexFunc(c.losses, func(l loss) bool { return l.caller == w.caller })
 		if i < 0 {
-			i, c.losses = len(c.losses), append(c.losses, loss{how: w.how})
+			i = len(c.losses)
+			c.losses = append(c.losses, loss{caller: w.caller})
 		}
 		c.losses[i].written += w.to - w.from
 		c.losses[i].lost += lost
@@ -99,32 +99,21 @@ func (c *Content) sumUpLosses(sectors []int64) {
 // Losses describes what the last call of Lose has discarded of the file with that name.
 func (c *Content) Losses(name string) (sentences []string) {
 	for _, l := range c.losses {
-		sentence := fmt.Sprintf("%s: %s written%s, never synced, ", name, plural.Count(int(l.written), "byte"), l.how)
-		if l.lost == l.written {
-			sentences = append(sentences, sentence+"lost")
-		} else {
-			sentences = append(sentences, fmt.Sprintf("%storn (%d lost)", sentence, l.lost))
-		}
+		sentences = append(sentences, phrases.LostWrites(name, l.caller, l.written, l.lost))
 	}
 	if c.lostResize {
-		sentences = append(sentences, name+": change of length, never synced, undone")
+		sentences = append(sentences, phrases.UndoneChange(name+": change of length", ""))
 	}
 	return sentences
 }
 
-// By returns words such as " by main.save (main.go:12)" for the call that is being made, or "" if that is unknown.
-func (m *Meter) By() string {
+// CurrentCaller returns the code that makes the present call, such as "main.save (main.go:12)", or "" if that is unknown.
+func (m *Meter) CurrentCaller() string {
 	if m.Caller == nil {
 		return ""
 	}
-	if caller := m.Caller(); caller != "" {
-		return " by " + caller
-	}
-	return ""
+	return m.Caller()
 }
-
-// Undone describes a change of a name, as in [Change.Text], that a power loss has discarded.
-func Undone(change string) string { return change + ", never synced, undone" }
 
 // SetLost records the sentences about a power loss.
 func (m *Meter) SetLost(sentences []string) {
