@@ -3,7 +3,6 @@ package commits
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -21,9 +20,12 @@ func said(t sentence.Teller, a *answer, told, what string) string {
 	if !a.own {
 		of = what + " was " + did[a.decision]
 	}
-	who := a.Node
-	who = cmp.Or(who, "a node")
-	return fmt.Sprintf("%s %s p%d%s that %s", who, told, a.Process, t.At(a.Complete), of)
+	return saidThat(t, a, told, of)
+}
+
+// saidThat is like said, with any clause after "that".
+func saidThat(t sentence.Teller, a *answer, told, clause string) string {
+	return fmt.Sprintf("%s %s p%d%s that %s", cmp.Or(a.Node, "a node"), told, a.Process, t.At(a.Complete), clause)
 }
 
 func (t *transaction) String() string { return fmt.Sprint("transaction ", t.number) }
@@ -50,7 +52,10 @@ func needless(of *transaction) func(sentence.Teller) string {
 
 func unvoted(of *transaction, last, committed *answer) func(sentence.Teller) string {
 	return func(t sentence.Teller) string {
-		text := strings.Replace(said(t, last, "reported to", of.String()), "had not decided", "had no record of", 1)
+		text := said(t, last, "reported to", of.String())
+		if last.own && last.decision == history.NotDecided {
+			text = saidThat(t, last, "reported to", "it had no record of "+of.String())
+		}
 		return text + ", so it cannot have voted yes, but " + said(t, committed, "had reported to", "it")
 	}
 }

@@ -25,13 +25,26 @@ func amount(gap account.Gap) string {
 func (r *Report) objectName(read *account.Read) string { return objectName(r.run, read.Object) }
 
 func objectName(run *history.Run, o *account.Object) string {
-	switch {
-	case o.Part != "":
+	if o.Part != "" {
 		return sentence.KeyName(o.Part)
-	case len(o.Updates) == 0:
-		return sentence.Teller{Run: run, Key: o.Key}.Name(history.Read)
 	}
-	return sentence.Teller{Run: run, Key: o.Key}.Name(o.Updates[0].Op.Kind)
+	return sentence.Teller{Run: run, Key: o.Key}.Name(namingKind(o))
+}
+
+// bareObjectName is objectName without an article.
+func bareObjectName(run *history.Run, o *account.Object) string {
+	if o.Part != "" {
+		return sentence.KeyName(o.Part)
+	}
+	return sentence.Teller{Run: run, Key: o.Key}.BareName(namingKind(o))
+}
+
+// namingKind returns a kind of operation whose meaning says what the object is.
+func namingKind(o *account.Object) history.Kind {
+	if len(o.Updates) == 0 {
+		return history.Read
+	}
+	return o.Updates[0].Op.Kind
 }
 
 // violation shows the reads, with the first update of the gap if it is known to be missing.
@@ -133,7 +146,7 @@ func describeRead(run *history.Run, r *account.Read, elements []int64) string {
 			return fmt.Sprint("without ", e)
 		})))
 	case len(values) == 0:
-		return "found no " + strings.TrimPrefix(name, "the ")
+		return "found no " + bareObjectName(run, r.Object)
 	case len(values) == 1:
 		return fmt.Sprintf("read %s = %d", name, values[0])
 	}

@@ -82,10 +82,18 @@ func gap(d time.Duration) string {
 
 // Name is the object's, for people: "k3" or "the register", "queue q", "the set".
 func (t Teller) Name(kind history.Kind) string {
+	if t.Key == "" {
+		return "the " + t.BareName(kind)
+	}
+	return t.BareName(kind)
+}
+
+// BareName is Name without an article.
+func (t Teller) BareName(kind history.Kind) string {
 	object := t.meaning(kind).Object
 	switch {
 	case t.Key == "":
-		return "the " + cmp.Or(object, "object")
+		return cmp.Or(object, "object")
 	case object != "" && object != "register":
 		return object + " " + t.Key
 	}
@@ -141,8 +149,7 @@ func (t Teller) meaning(kind history.Kind) history.Meaning {
 
 // fill puts an operation into words that history.Words describes.
 func (t Teller) fill(words string, o *history.Operation) string {
-	name := t.Name(o.Kind)
-	values := []string{"{object}", name, "{name}", strings.TrimPrefix(name, "the "), "{input}", text(o.Input), "{output}", text(o.Output)}
+	values := []string{"{object}", t.Name(o.Kind), "{name}", t.BareName(o.Kind), "{input}", text(o.Input), "{output}", text(o.Output)}
 	if o.Input.Len() == 2 {
 		values = append(values, "{expected}", fmt.Sprint(o.Input.At(0)), "{new}", fmt.Sprint(o.Input.At(1)))
 	}

@@ -243,7 +243,11 @@ func (f *familyCoverage) coverDisks(row *family.Row) {
 	case history.DelayedSyncs:
 		f.measured("sync", "delayed", effect)
 	}
-	f.Detail = strings.TrimSuffix(fmt.Sprintf("%s and %s seen, %s", plural.Count(writes, "write"), plural.Count(syncs, "sync"), f.Detail), ", ")
+	seen := fmt.Sprintf("%s and %s seen", plural.Count(writes, "write"), plural.Count(syncs, "sync"))
+	if f.Detail != "" {
+		seen += ", " + f.Detail
+	}
+	f.Detail = seen
 	if row.Ends { // a system that syncs everything has nothing to drop, and was still tested
 		f.Reach = counts.Reached
 	}
