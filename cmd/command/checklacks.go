@@ -2,10 +2,8 @@ package command
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -58,8 +56,9 @@ func takeLacks(look *harness.Look) (lacks []string) {
 			what, key = request.String(), request.Features()
 		}
 		if !told[key] {
-			reason := strings.TrimSuffix(strings.TrimPrefix(o.Error, kvop.UnsupportedPrefix), ": "+errors.ErrUnsupported.Error())
-			lacks, told[key] = append(lacks, fmt.Sprintf("%s: %s (%s)", look.Workload, what, cmp.Or(reason, kv.ErrCompacted.Error()))), true
+			reason := cmp.Or(kvop.Reason(&o), kv.ErrCompacted.Error())
+			lacks = append(lacks, fmt.Sprintf("%s: %s (%s)", look.Workload, what, reason))
+			told[key] = true
 		}
 		return false
 	})

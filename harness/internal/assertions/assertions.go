@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/assert"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
+	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 
 const (
@@ -81,7 +82,7 @@ func (t *Tally) scanLine(node string, line []byte, complete bool) {
 	match := format.FindStringSubmatch(string(line))
 	if match == nil {
 		// A node may be killed while it writes a line, which the world's own mark then completes.
-		if complete && !bytes.Contains(line, []byte("--- "+node+" ")) {
+		if _, mark := logs.CutMark(string(line), node); complete && mark == "" {
 			t.AddError(fmt.Sprintf("%s logged %.200q (want %s always|sometimes true|false [NAME] DETAILS)", node, t.secrets.Mask(string(line)), assert.Marker))
 		}
 		return

@@ -188,12 +188,12 @@ func readWindow(path string, atEnd bool) []byte {
 func sinceLastStart(text []byte, node cluster.Node) (lines []string) {
 	for raw := range bytes.Lines(text) {
 		line := strings.TrimRight(string(raw), " \t\r\n")
-		if at := strings.LastIndex(line, "--- "+node+" "); at >= 0 && logs.IsMark(line[at:], node) {
-			if strings.HasPrefix(line[at:], "--- "+node+" start ") {
+		if own, mark := logs.CutMark(line, node); logs.IsMark(mark, node) {
+			if logs.IsStart(mark, node) {
 				lines = nil
 				continue
 			}
-			line = line[:at]
+			line = own
 		}
 		if line != "" {
 			lines = append(lines, line)

@@ -32,9 +32,6 @@ const faultPeriods, leastLeaked = 6, 8
 // stackTrace matches a stack trace, and captures its ID, its state, and the function, goroutine and line that created it.
 var stackTrace = regexp.MustCompile(`(?m)^goroutine (\d+) \[(.*)\n(?:.+\n)*?created by (\S+) in goroutine (\d+)\n\t(\S+)`)
 
-// descriptor matches the line of an open file or connection, and captures its ID and the call that opened it.
-var descriptor = regexp.MustCompile(`(?m)^descriptor (\d+) \[opened by (.*)\]$`)
-
 // checkLeaks warns of goroutines and descriptors that the faults leave behind. It kills only one node, so that the others keep theirs.
 // If the system must survive these faults, a violation is a finding like that of a seed.
 func (s *search) checkLeaks(ctx context.Context, totals *tally, mustSurvive bool) error {
@@ -84,8 +81,11 @@ func describeLeak(node, text string) string {
 		return fmt.Sprintf(warning, "goroutines", count, node, "created", origin)
 	}
 	// Faults replace the connections of a pool, but do not add to them.
-	births := descriptorBirths(censuses)
-	if origin, count := leakIn(births); count > 0 && len(births[origin]) >= leastLeaked+strings.Count(censuses[0], origin+"]") {
+	descriptors := xslices.Map(censuses, inspect.Descriptors)
+	births := descriptorBirths(descriptors)
+	origin, count := leakIn(births)
+	before := xslices.Count(descriptors[0], func(d inspect.Descriptor) bool { return d.Origin == origin })
+	if count > 0 && len(births[origin]) >= before+leastLeaked {
 		return fmt.Sprintf(warning, "descriptors", count, node, "opened", origin)
 	}
 	return ""
@@ -132,10 +132,11 @@ func goroutineBirths(censuses []string) births {
 	return result
 }
 
-func descriptorBirths(censuses []string) births {
+func descriptorBirths(censuses [][]inspect.Descriptor) births {
 	result := births{}
-	for _, d := range descriptor.FindAllStringSubmatch(censuses[len(censuses)-1], -1) {
-		result.add(d[2], "descriptor "+d[1], censuses)
+	for _, d := range censuses[len(censuses)-1] {
+		first := slices.IndexFunc(censuses, func(census []inspect.Descriptor) bool { return slices.Contains(census, d) })
+		result[d.Origin] = append(result[d.Origin], first)
 	}
 	return result
 }

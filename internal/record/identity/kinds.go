@@ -56,13 +56,22 @@ func (k Kind) atRole() Kind {
 // Of returns the kind that names a fault best.
 func Of(fault history.Event) Kind {
 	kind := KindOf(fault.Family)
-	if verb := roleVerbs[kind.atRole()]; fault.Role != "" && verb != "" && !fault.OnlyClients() {
-		return Kind(fault.Role + " " + verb)
+	if fault.Role == "" || fault.OnlyClients() {
+		return kind
 	}
-	return kind
+	return kind.withRole(fault.Role)
 }
 
-// General returns the kind without its role.
+// withRole returns the kind of such an event at a role, if there is a verb for that.
+func (k Kind) withRole(role string) Kind {
+	if verb := roleVerbs[k.atRole()]; verb != "" {
+		return Kind(role + " " + verb)
+	}
+	return k
+}
+
+// General returns the kind without its role. It reads what withRole writes, because known findings and stored results have
+// kinds only as text.
 func (k Kind) General() Kind {
 	_, did, _ := strings.Cut(string(k), " ")
 	for general, verb := range roleVerbs {

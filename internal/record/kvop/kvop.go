@@ -2,6 +2,7 @@
 package kvop
 
 import (
+	"errors"
 	"iter"
 	"strings"
 	"time"
@@ -57,6 +58,13 @@ const UnsupportedPrefix = "[unsupported] "
 // IsUnsupported reports whether the client does not implement the operation.
 func IsUnsupported(o *history.Operation) bool {
 	return o.Outcome == history.Fail && strings.HasPrefix(o.Error, UnsupportedPrefix)
+}
+
+// Reason returns the error of an operation in the client's own words. A history has only the text of an error, in which
+// [UnsupportedPrefix] and errors.ErrUnsupported surround those.
+func Reason(o *history.Operation) string {
+	wrapped := strings.TrimPrefix(o.Error, UnsupportedPrefix)
+	return strings.TrimSuffix(wrapped, ": "+errors.ErrUnsupported.Error())
 }
 
 // Matches reports whether the query selects the key.

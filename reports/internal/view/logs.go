@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/record/logtimes"
+	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 
 // The bounds of what a page has of the nodes' logs.
@@ -142,7 +143,7 @@ func eachLine(path string, began time.Time, tell func(logLine)) {
 		}
 		line := strings.TrimRight(string(text), " \t\r\n")
 		at, seen := times.At(offset)
-		if isMark := strings.HasPrefix(line, "--- ") && strings.HasSuffix(line, " ---"); seen && !isMark {
+		if seen && !logs.IsAnyMark(line) {
 			clock.last = at
 		} else {
 			at = clock.read(line)

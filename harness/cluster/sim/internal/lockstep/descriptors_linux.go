@@ -1,7 +1,6 @@
 package lockstep
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -44,7 +43,7 @@ func (p *Process) Census() []byte {
 	for _, fd := range slices.Sorted(maps.Keys(p.descriptors)) {
 		s := p.site(int(p.descriptors[fd].site - 1))
 		origin := inspect.DescribeCall(string(s.Function.Bytes[:s.Function.Length]), string(s.File.Bytes[:s.File.Length]), int(s.Line))
-		text = fmt.Appendf(text, "descriptor %d [opened by %s]\n", p.descriptors[fd].serial, origin)
+		text = inspect.Descriptor{Serial: p.descriptors[fd].serial, Origin: origin}.Append(text)
 	}
 	return text
 }
