@@ -153,7 +153,7 @@ func campaignRow(t campaign.Tally) []string {
 			return view.Unmeasured
 		}
 		between := Interval{Low: Wilson(n, t.Trials).Low, High: Wilson(min(n+t.Undecided, t.Trials), t.Trials).High}
-		return view.Count(n) + comparison.Interval95(&between, view.Percent)
+		return view.Count(n) + comparison.Interval95(&between, view.InPercent)
 	}
 	return []string{
 		Clean(t.Cell.Target, 200), Clean(t.Cell.Workload+" "+t.Cell.Nemesis+" "+t.Cell.World, 200),

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -84,7 +85,7 @@ func TestWhatWentWrongIsTold(t *testing.T) {
 			t.Errorf("%q is missing on the page:\n%s", want, page)
 		}
 	}
-	if got := view.Faults(e.Run.Events, 20*s); !slices.Contains(got, view.Fault{Hue: "crash", Lane: "crash", Name: "crash of n2", Label: "crash of n2 (exit status 2)", From: 4 * s, To: 4 * s, Nodes: "n2"}) {
+	if got := view.Faults(e.Run.Events, 20*s); !slices.Contains(got, view.Fault{Hue: "crash", Lane: "crash", Name: incident.Title{Kind: "crash", Rest: "of n2"}, Label: "crash of n2 (exit status 2)", From: 4 * s, To: 4 * s, Nodes: "n2"}) {
 		t.Errorf("no crash among the faults %v", got)
 	}
 }

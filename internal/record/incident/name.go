@@ -80,13 +80,24 @@ func (f Incident) withRole(nodes string) string {
 }
 
 // Name names an event in the words of a schedule, such as "partition majority-minority n1 n2".
-func Name(e history.Event) string {
+func Name(e history.Event) string { return TitleOf(e).String() }
+
+// A Title is a [Name] in two parts: the family, "crash" or "exit", and what follows that.
+type Title struct{ Kind, Rest string }
+
+func (t Title) String() string { return join([]string{t.Kind, t.Rest}, " ") }
+
+// TitleOf returns the parts of an event's name.
+func TitleOf(e history.Event) Title {
 	const limit = 12
-	words := []string{e.Family, e.Shape}
-	if e.Type == history.Crash && e.Mode == marks.Restarted {
-		words = []string{"exit of"}
-	} else if e.Type == history.Crash {
-		words = []string{"crash of"}
+	kind := e.Family
+	words := []string{e.Shape}
+	if e.Type == history.Crash {
+		kind = "crash"
+		if e.Mode == marks.Restarted {
+			kind = "exit"
+		}
+		words = []string{"of"}
 	}
 	if !strings.HasSuffix(e.Shape, "="+e.Role) {
 		words = append(words, e.Role)
@@ -101,7 +112,7 @@ func Name(e history.Event) string {
 	if e.Processes != "" {
 		words = append(words, "@"+e.Processes)
 	}
-	return join(words, " ")
+	return Title{kind, join(words, " ")}
 }
 
 // Label is like Name, but adds the details in parentheses.

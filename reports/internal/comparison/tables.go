@@ -129,7 +129,7 @@ func (c Comparison) caseTable() view.Table {
 			for _, u := range []*Uptime{r.MajorityReads, r.MajorityWrites, r.MinorityReads, r.MinorityWrites} {
 				text := view.Unmeasured
 				if u != nil {
-					text = view.Percent(u.Share) + Interval95(u.Interval, view.Percent)
+					text = view.Percent(u.Share) + Interval95(u.Interval, view.InPercent)
 				}
 				row = append(row, text)
 			}
@@ -271,7 +271,7 @@ func share(s Share) string {
 	if s.Of == 0 {
 		return view.Unmeasured
 	}
-	return view.Percent(s.value()) + Interval95(s.Interval, view.Percent)
+	return view.Percent(s.value()) + Interval95(s.Interval, view.InPercent)
 }
 
 // withCount shows none as none, and else the share with its count.
@@ -290,18 +290,22 @@ func withCount(s Share) string {
 	if s.Of > 0 && s.Possible+s.Count > 0 {
 		n = least + view.Percent(s.value()) + "\n" + n
 	}
-	return n + " of " + view.Count(s.Of) + Interval95(s.Interval, view.Percent)
+	return n + " of " + view.Count(s.Of) + Interval95(s.Interval, view.InPercent)
 }
 
 func span(m Mean) string {
-	return none(m, seconds(m.Mean)+Interval95(m.Interval, seconds))
+	return none(m, seconds(m.Mean)+Interval95(m.Interval, inTime))
 }
 
-func seconds(s float64) string { return view.Duration(time.Duration(s * float64(time.Second))) }
+func seconds(s float64) string { return inTime(s).String() }
+
+func inTime(seconds float64) view.Quantity {
+	return view.InTime(time.Duration(seconds * float64(time.Second)))
+}
 
 func rate(m Mean) string {
-	perSecond := func(n float64) string { return view.Count(int(n + 0.5)) }
-	return none(m, perSecond(m.Mean)+Interval95(m.Interval, perSecond))
+	perSecond := func(n float64) view.Quantity { return view.Quantity{Number: view.Count(int(n + 0.5))} }
+	return none(m, perSecond(m.Mean).String()+Interval95(m.Interval, perSecond))
 }
 
 func latencies(p50, p99 Mean) string {
@@ -340,17 +344,16 @@ func none(m Mean, text string) string {
 }
 
 // Interval95 is a line of its own, if there is an interval.
-func Interval95(i *Interval, show func(float64) string) string {
+func Interval95(i *Interval, show func(float64) view.Quantity) string {
 	if i == nil {
 		return ""
 	}
 	low, high := show(i.Low), show(i.High)
 	if i.Low == 0 {
-		low = "0"
+		low = view.Quantity{Number: "0"}
 	}
-	// One unit is enough.
-	if space := strings.LastIndex(low, " "); space >= 0 && strings.HasSuffix(high, low[space:]) {
-		low = low[:space]
+	if low.Unit == high.Unit { // One unit is enough.
+		low.Unit = ""
 	}
-	return "\n" + low + "–" + high
+	return "\n" + low.String() + "–" + high.String()
 }

@@ -75,8 +75,9 @@ func newCause(f focus) *cause {
 }
 
 func describeCause(e history.Explanation) *cause {
+	conclusion := e.String()
 	c := &cause{
-		Sentence: "T" + Clean(strings.TrimPrefix(e.String(), "t"), 500) + ".",
+		Sentence: strings.ToUpper(conclusion[:1]) + Clean(conclusion[1:], 500) + ".",
 		Method:   "Each continuation replays the run up to a moment, and goes on with new randomness and the same planned faults.",
 	}
 	if e.Healed {

@@ -16,13 +16,13 @@ import (
 
 // A Fault is a stretch of the run with one fault in force.
 type Fault struct {
-	Hue   string        `json:"hue"`  // one of hues
-	Lane  string        `json:"lane"` // its family, or "other"
-	Name  string        `json:"-"`    // the label without its details
-	Label string        `json:"label"`
-	Nodes string        `json:"nodes"` // with spaces between them
-	From  time.Duration `json:"from"`
-	To    time.Duration `json:"to"`
+	Hue   string         `json:"hue"`  // one of hues
+	Lane  string         `json:"lane"` // its family, or "other"
+	Name  incident.Title `json:"-"`    // the label without its details
+	Label string         `json:"label"`
+	Nodes string         `json:"nodes"` // with spaces between them
+	From  time.Duration  `json:"from"`
+	To    time.Duration  `json:"to"`
 }
 
 // hues are what has a colour of its own: the built-in families, and crashes.
@@ -75,7 +75,7 @@ func Faults(events []history.Event, end time.Duration) []Fault {
 	incidents := incident.Until(events, history.Never)
 	for _, f := range incidents[:min(len(incidents), maxFaults)] {
 		drawn := Fault{
-			Hue: hue(f.Family), Lane: cmp.Or(f.Family, other), Name: incident.Name(f.Event), Label: incident.Label(f.Event),
+			Hue: hue(f.Family), Lane: cmp.Or(f.Family, other), Name: incident.TitleOf(f.Event), Label: incident.Label(f.Event),
 			Nodes: strings.Join(f.Nodes, " "), From: f.Time, To: end,
 		}
 		if f.Of().On == history.OnMembers {

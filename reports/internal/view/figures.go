@@ -22,58 +22,68 @@ import (
 
 // A figure is one line of every summary, in text and in HTML.
 type figure struct {
-	name  string
-	value func(Cleaned) string
+	name   string
+	period period // empty if it is about the whole run
+	value  func(Cleaned) string
 }
 
+// A period is a part of a run. Its value follows the name of a figure.
+type period string
+
+const (
+	beforeFaults period = "before faults"
+	duringFaults period = "during faults"
+	afterFaults  period = "after faults"
+)
+
 var figures = []figure{
-	{"claims", Claim},
-	{"verdict", func(e Cleaned) string { return summary.Judgement(e.Result) }},
-	{"stale reads", func(e Cleaned) string {
+	{name: "claims", value: Claim},
+	{name: "verdict", value: func(e Cleaned) string { return summary.Judgement(e.Result) }},
+	{name: "stale reads", value: func(e Cleaned) string {
 		if !CountsStaleReads(e.Result) {
 			return Unmeasured
 		}
 		return atLeast(e.Result, e.Result.StaleReads)
 	}},
-	{"lost commits", func(e Cleaned) string {
+	{name: "lost commits", value: func(e Cleaned) string {
 		if !CountsLostCommits(e.Result) {
 			return Unmeasured
 		}
 		return atLeast(e.Result, e.Result.LostCommits)
 	}},
-	{"staleness p50 / p99 / max", timed(staleness(func(s *counts.Staleness) []string {
+	{name: "staleness p50 / p99 / max", value: timed(staleness(func(s *counts.Staleness) []string {
 		return []string{Duration(s.AgeP50), Duration(s.AgeP99), Duration(s.AgeMax)}
 	}))},
-	{"versions behind p50 / p99 / max", staleness(func(s *counts.Staleness) []string {
+	{name: "versions behind p50 / p99 / max", value: staleness(func(s *counts.Staleness) []string {
 		return []string{Count(s.VersionsP50), Count(s.VersionsP99), Count(s.VersionsMax)}
 	})},
-	{"first violation at", timed(func(e Cleaned) string {
+	{name: "first violation at", value: timed(func(e Cleaned) string {
 		if e.Result.FirstViolation == 0 {
 			return Unmeasured
 		}
 		return Duration(e.Result.FirstViolation)
 	})},
-	{"availability before faults", func(e Cleaned) string { return availability(e.Result.Statistics.Before) }},
-	{"availability during faults", func(e Cleaned) string { return availability(e.Result.Statistics.During) }},
-	{"availability after faults", func(e Cleaned) string { return availability(e.Result.Statistics.After) }},
-	{"availability, majority side", func(e Cleaned) string { return availability(e.Result.Statistics.Majority) }},
-	{"availability, minority side", func(e Cleaned) string { return availability(e.Result.Statistics.Minority) }},
-	{"anomalies, majority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Majority, e.Result.Majority) }},
-	{"anomalies, minority side", func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Minority, e.Result.Minority) }},
-	{"time to new leader", func(e Cleaned) string { return leaderChanges(e.Result.Statistics) }},
-	{"longest outage", timed(func(e Cleaned) string {
+	{name: "availability", period: beforeFaults, value: func(e Cleaned) string { return availability(e.Result.Statistics.Before) }},
+	{name: "availability", period: duringFaults, value: func(e Cleaned) string { return availability(e.Result.Statistics.During) }},
+	{name: "availability", period: afterFaults, value: func(e Cleaned) string { return availability(e.Result.Statistics.After) }},
+	{name: "availability, majority side", value: func(e Cleaned) string { return availability(e.Result.Statistics.Majority) }},
+	{name: "availability, minority side", value: func(e Cleaned) string { return availability(e.Result.Statistics.Minority) }},
+	{name: "anomalies, majority side", value: func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Majority, e.Result.Majority) }},
+	{name: "anomalies, minority side", value: func(e Cleaned) string { return sideFigure(e.Result, e.Result.Statistics.Minority, e.Result.Minority) }},
+	{name: "time to new leader", value: func(e Cleaned) string { return leaderChanges(e.Result.Statistics) }},
+	{name: "longest outage", value: timed(func(e Cleaned) string {
 		if e.Result.Statistics.Outage.What == "" {
 			return Unmeasured
 		}
 		return summary.Outage(e.Result.Statistics)
 	})},
-	{"greatest lag", func(e Cleaned) string {
+	{name: "greatest lag", value: func(e Cleaned) string {
 		if e.Result.Statistics.Lag == nil {
 			return Unmeasured
 		}
 		return cmp.Or(summary.Lag(e.Result.Statistics), "below 0.1 s")
 	}},
-	{"recovery time", func(e Cleaned) string {
+	{name: "recovery time", value: func(e Cleaned) string {
 		switch s := e.Result.Statistics; {
 		case len(s.Faults) == 0:
 			return Unmeasured
@@ -83,7 +93,7 @@ var figures = []figure{
 			return Duration(s.Recovery)
 		}
 	}},
-	{"time to settle", func(e Cleaned) string {
+	{name: "time to settle", value: func(e Cleaned) string {
 		switch took := e.Result.Statistics.Settling; {
 		case took == 0:
 			return Unmeasured
@@ -93,26 +103,26 @@ var figures = []figure{
 			return Duration(took)
 		}
 	}},
-	{"latency p50 / p99 before faults", func(e Cleaned) string { return latency(e.Result.Statistics.Before) }},
-	{"latency p50 / p99 during faults", func(e Cleaned) string { return latency(e.Result.Statistics.During) }},
-	{"operations", func(e Cleaned) string { return Count(e.Result.Statistics.Operations) }},
-	{"answered / failed / unknown", func(e Cleaned) string {
+	{name: "latency p50 / p99", period: beforeFaults, value: func(e Cleaned) string { return latency(e.Result.Statistics.Before) }},
+	{name: "latency p50 / p99", period: duringFaults, value: func(e Cleaned) string { return latency(e.Result.Statistics.During) }},
+	{name: "operations", value: func(e Cleaned) string { return Count(e.Result.Statistics.Operations) }},
+	{name: "answered / failed / unknown", value: func(e Cleaned) string {
 		s := e.Result.Statistics
 		return slashed(s.OK, s.Failed, s.Unknown)
 	}},
-	{"faults injected", func(e Cleaned) string {
+	{name: "faults injected", value: func(e Cleaned) string {
 		if !e.Run.IsTrial() && len(e.Run.Events) == 0 { // nobody knows
 			return Unmeasured
 		}
 		return tally(e.Result.Statistics.Faults)
 	}},
-	{"checked", func(e Cleaned) string {
+	{name: "checked", value: func(e Cleaned) string {
 		if modeltable.Of(e.Result.Model).OnlyDrivers {
 			return "by the drivers"
 		}
 		return fmt.Sprintf("%s with %s in %s", judgedKeys(e.Result.Keys, e.Result.Decisions), engines(e.Result), Duration(e.Result.Took))
 	}},
-	{"violations confirmed by", func(e Cleaned) string {
+	{name: "violations confirmed by", value: func(e Cleaned) string {
 		names := xslices.FilterMap(e.Unclean.Result.Violations, func(v anomaly.Violation) (string, bool) {
 			if v.ConfirmedBy == string(checker.Search) {
 				return "an independent search", true
@@ -205,11 +215,12 @@ func staleness(pick func(*counts.Staleness) []string) func(Cleaned) string {
 func Rows(e Cleaned) [][]string {
 	var table [][]string
 	for _, figure := range figures {
-		name, when, _ := strings.Cut(figure.name, " during ")
+		name := figure.name
 		switch {
+		case figure.period == "":
 		case !isFaultless(e.Run.Manifest):
-			name = figure.name
-		case when == "" && strings.HasSuffix(name, " faults"): // before or after them, which is the same
+			name += " " + string(figure.period)
+		case figure.period != duringFaults: // Without faults, all periods are the same.
 			continue
 		}
 		table = append(table, []string{name, figure.value(e)})
@@ -228,8 +239,12 @@ func Rows(e Cleaned) [][]string {
 // Claim is what the system promises: "CP, linearizable". A history alone tells
 // no side of CAP.
 func Claim(e Cleaned) string {
-	promise := strings.TrimPrefix(strings.Join(promised(e), ", "), "claims ")
-	promise = cmp.Or(promise, defaultPromise(e.Result))
+	clauses := claimClauses(e)
+	parts := xslices.Map(clauses, clause.String)
+	if len(clauses) > 0 && clauses[0].verb == claimsVerb { // The name of the figure already says that.
+		parts[0] = clauses[0].object
+	}
+	promise := cmp.Or(strings.Join(parts, ", "), defaultPromise(e.Result))
 	if side := e.Run.Manifest.Claim.CAP; side != "" {
 		return side + ", " + promise
 	}
@@ -294,7 +309,7 @@ func VerdictLine(e Cleaned) string {
 	if missing := e.Unclean.Result.NotRecurred(e.Run.Manifest); missing != "" {
 		line = e.Name() + ": " + Clean(missing, 300) + "; the replay itself is " + summary.Judgement(e.Result)
 	}
-	promises := promised(e)
+	promises := xslices.Map(claimClauses(e), clause.String)
 	if len(Admission(e).Expect) > 0 && e.Result.Verdict == checker.Valid {
 		promises[0] += ", and showed none"
 	}

@@ -15,39 +15,55 @@ import (
 // Unmeasured stands for a figure that the run has no data for.
 const Unmeasured = "–"
 
-// Percent never rounds a failure away: 100 % means all of them, 0 % none.
-func Percent(share float64) string {
-	switch {
-	case share < 0:
-		return Unmeasured
-	case share == 0:
-		return "0 %"
-	case share >= 1:
-		return "100 %"
-	case share < 0.001:
-		return "< 0.1 %"
+// A Quantity is a number as it is shown, and its unit, which may be empty.
+type Quantity struct{ Number, Unit string }
+
+func (q Quantity) String() string {
+	if q.Unit == "" {
+		return q.Number
 	}
-	const slack = 1e-9 // 0.29 is a little less than 29 %
-	return fmt.Sprintf("%.1f %%", math.Floor(share*1000+slack)/10)
+	return q.Number + " " + q.Unit
 }
 
-// Duration keeps two or three digits.
-func Duration(d time.Duration) string {
+// Percent is the text of [InPercent].
+func Percent(share float64) string { return InPercent(share).String() }
+
+// InPercent never rounds a failure away: 100 % means all of them, 0 % none.
+func InPercent(share float64) Quantity {
+	switch {
+	case share < 0:
+		return Quantity{Number: Unmeasured}
+	case share == 0:
+		return Quantity{"0", "%"}
+	case share >= 1:
+		return Quantity{"100", "%"}
+	case share < 0.001:
+		return Quantity{"< 0.1", "%"}
+	}
+	const slack = 1e-9 // 0.29 is a little less than 29 %
+	return Quantity{fmt.Sprintf("%.1f", math.Floor(share*1000+slack)/10), "%"}
+}
+
+// Duration is the text of [InTime].
+func Duration(d time.Duration) string { return InTime(d).String() }
+
+// InTime keeps two or three digits.
+func InTime(d time.Duration) Quantity {
 	switch {
 	case d < 0:
-		return Unmeasured
+		return Quantity{Number: Unmeasured}
 	case d < time.Millisecond:
-		return fmt.Sprintf("%d µs", d.Microseconds())
+		return Quantity{fmt.Sprint(d.Microseconds()), "µs"}
 	case d < 10*time.Millisecond:
-		return fmt.Sprintf("%.1f ms", d.Seconds()*1e3)
+		return Quantity{fmt.Sprintf("%.1f", d.Seconds()*1e3), "ms"}
 	case d < time.Second:
-		return fmt.Sprintf("%d ms", d.Milliseconds())
+		return Quantity{fmt.Sprint(d.Milliseconds()), "ms"}
 	case d < 10*time.Second:
-		return fmt.Sprintf("%.2f s", d.Seconds())
+		return Quantity{fmt.Sprintf("%.2f", d.Seconds()), "s"}
 	case d < 2*time.Minute:
-		return fmt.Sprintf("%.1f s", d.Seconds())
+		return Quantity{fmt.Sprintf("%.1f", d.Seconds()), "s"}
 	}
-	return fmt.Sprintf("%d min %d s", int(d.Minutes()), int(d.Seconds())%60)
+	return Quantity{fmt.Sprintf("%d min %d", int(d.Minutes()), int(d.Seconds())%60), "s"}
 }
 
 // The words for operations are those of the terminal.

@@ -9,19 +9,26 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
-// promised is what a claim admits, or promises in place of linearizability alone: "expects
+// A clause is one part of a claim.
+type clause struct{ verb, object string }
+
+const claimsVerb = "claims"
+
+func (c clause) String() string { return c.verb + " " + c.object }
+
+// claimClauses are what a claim admits, or promises in place of linearizability alone: "expects
 // stale reads", "claims monotonic reads". Empty if that is nothing.
-func promised(e Cleaned) []string {
-	var parts []string
+func claimClauses(e Cleaned) []clause {
+	var parts []clause
 	if text := expected(e); text != "" {
-		parts = append(parts, "expects "+text)
+		parts = append(parts, clause{"expects", text})
 	}
 	add := func(verb string, names []string) {
 		if len(names) > 0 {
-			parts = append(parts, verb+" "+strings.Join(names, ", "))
+			parts = append(parts, clause{verb, strings.Join(names, ", ")})
 		}
 	}
-	add("claims", e.Result.Judged(e.Run.Manifest.Claim.Guarantees))
+	add(claimsVerb, e.Result.Judged(e.Run.Manifest.Claim.Guarantees))
 	add("allows", e.Run.Manifest.Claim.Allow)
 	add("forbids", e.Run.Manifest.Claim.Forbid)
 	return parts

@@ -184,9 +184,13 @@ func newFaultBar(f Fault, scale scale, y float64) faultBar {
 	}
 	from := min(scale.x(f.From), timelineRight-4)
 	to := max(scale.x(f.To), from+4)
+	name := f.Name.String()
+	if f.Name.Kind == f.Lane && f.Name.Rest != "" { // The lane's label already says that.
+		name = f.Name.Rest
+	}
 	return faultBar{
 		Hue: f.Hue, Family: fitting(f.Lane, laneLabels-8), Title: f.Label + ", " + when, X: from, Y: y, Width: to - from,
-		Label: newLabel(strings.TrimPrefix(f.Name+", "+when, f.Lane+" "), laneLabels, from, to, timelineRight),
+		Label: newLabel(name+", "+when, laneLabels, from, to, timelineRight),
 	}
 }
 

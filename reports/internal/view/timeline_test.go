@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
 func TestNeighbours(t *testing.T) {
@@ -152,7 +153,7 @@ func TestFaultsHaveRows(t *testing.T) {
 	var faults []Fault
 	for i := range time.Duration(20) {
 		from := 9320*ms + i*100*ms
-		faults = append(faults, Fault{Hue: "kill", Lane: "kill", Name: "kill n1", Label: "kill n1", From: from, To: from + 10*ms})
+		faults = append(faults, Fault{Hue: "kill", Lane: "kill", Name: incident.Title{Kind: "kill", Rest: "n1"}, Label: "kill n1", From: from, To: from + 10*ms})
 	}
 	drawn := newTimeline(witness, nil, nil, nil, faults)
 	if len(drawn.Faults) != maxFaultBars || drawn.MoreFaults != 20-maxFaultBars || drawn.Faults[0].Label.Text != "n1, 9.320 s to 9.330 s" {

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
 func TestFormat(t *testing.T) {
@@ -90,7 +91,11 @@ func TestFaults(t *testing.T) {
 		{Time: 6, Type: history.Inject, Fault: 10, Family: "flush", Own: &history.Family{Instant: true}},
 		{Time: 8, Type: history.Heal, Fault: 10, Family: "flush"},
 	}
-	want := []Fault{{"kill", "kill", "kill", "kill", "", 1, 4}, {"other", "volcano", "volcano", "volcano", "", 2, 99}, {"other", "flush", "flush", "flush", "", 6, 6}}
+	want := []Fault{
+		{"kill", "kill", incident.Title{Kind: "kill"}, "kill", "", 1, 4},
+		{"other", "volcano", incident.Title{Kind: "volcano"}, "volcano", "", 2, 99},
+		{"other", "flush", incident.Title{Kind: "flush"}, "flush", "", 6, 6},
+	}
 	if diff := cmp.Diff(want, Faults(events, 99)); diff != "" {
 		t.Error(diff)
 	}
