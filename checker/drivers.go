@@ -12,7 +12,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/load"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/modeltable"
@@ -27,17 +26,12 @@ var ofDrivers = Model{
 
 // checkDrivers adds the violations that the runs of drivers show, and returns the promise as it stands without those.
 func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driverrun.Run, options Options) Promise {
-	promise, checks := pending(claims.Driven), 0
-	// Release 0.7.0 repeated a failed check. The first may have come too early, or may have consumed what it found.
-	if n := len(runs); n > 1 && runs[n-2].Purpose == driverrun.Check && runs[n-2].Failed() {
-		first, second := runs[n-2], runs[n-1]
-		runs = runs[:n-1]
-		if second.Succeeded() {
-			runs = runs[:n-2]
-			const text = "The check failed before the nodes had had time to settle (%s). It passed when it was repeated, which proves nothing. Run the trial again."
-			promise.doubt(fmt.Sprintf(text, sentence.OneLine(first.Problem())))
-		}
+	promise := pending(claims.Driven)
+	runs, doubt := withoutRepeatedCheck(runs)
+	if doubt != "" {
+		promise.doubt(doubt)
 	}
+	checks := 0
 	for _, d := range runs {
 		if d.Recorded { // Its history may be incomplete, so it cannot pass.
 			r.checkRecorded(ctx, run, d, options)
@@ -53,7 +47,7 @@ func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driv
 		case d.Succeeded():
 		case d.Purpose == driverrun.Scenario:
 			promise.doubt(fmt.Sprintf("The scenario did not finish: %s.", sentence.OneLine(d.Error)))
-		case d.Purpose == driverrun.Check || d.Records || d.Checks && d.Outcome == history.Fail:
+		case owesResult(d):
 			promise.doubt(fmt.Sprintf("The driver %q has no result: %s.", d.Key, sentence.OneLine(d.Problem())))
 		}
 	}
@@ -62,9 +56,35 @@ func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driv
 	}
 	promise.hold(checks, "check")
 	if promise.Required && promise.Status == NotChecked && r.Verdict == Valid {
-		r.Verdict, r.Reason = Unknown, promise.Detail
+		r.Verdict = Unknown
+		r.Reason = promise.Detail
 	}
 	return promise
+}
+
+// withoutRepeatedCheck is for release 0.7.0, which repeated a failed check. The first may have come too early, or may have
+// consumed what it found, so it counts only if the second did not pass.
+func withoutRepeatedCheck(runs []driverrun.Run) (_ []driverrun.Run, doubt string) {
+	n := len(runs)
+	if n < 2 {
+		return runs, ""
+	}
+	first, second := runs[n-2], runs[n-1]
+	if first.Purpose != driverrun.Check || !first.Failed() {
+		return runs, ""
+	}
+	if !second.Succeeded() {
+		return runs[:n-1], ""
+	}
+	const text = "The check failed before the nodes had had time to settle (%s). " +
+		"It passed when it was repeated, which proves nothing. Run the trial again."
+	return runs[:n-2], fmt.Sprintf(text, sentence.OneLine(first.Problem()))
+}
+
+// owesResult reports whether the trial cannot pass without the result of a run that has none.
+func owesResult(d driverrun.Run) bool {
+	checkNeverStarted := d.Checks && d.Outcome == history.Fail
+	return d.Purpose == driverrun.Check || d.Records || checkNeverStarted
 }
 
 // failedCheck returns the violation of a run that has failed. The witness of a final check begins with the first load,
@@ -98,7 +118,8 @@ func (r *Result) checkRecorded(ctx context.Context, run *history.Run, d driverru
 	if !known {
 		return fmt.Sprintf("The history of the driver %q needs the unknown model %q.", d.Key, name)
 	}
-	if len(policy.Of(run.Manifest.Claim).Guarantees()) > 0 || len(policy.Of(recorded.Run.Manifest.Claim).Guarantees()) == 0 {
+	hasGuarantees := func(claim history.Claim) bool { return len(policy.Of(claim).Guarantees()) > 0 }
+	if hasGuarantees(run.Manifest.Claim) || !hasGuarantees(recorded.Run.Manifest.Claim) {
 		recorded.Run.Manifest.Claim = run.Manifest.Claim
 	}
 	options.Drawing = ""
@@ -107,11 +128,16 @@ func (r *Result) checkRecorded(ctx context.Context, run *history.Run, d driverru
 		return fmt.Sprintf("The history of the driver %q has no verdict: %s", d.Key, result.Why())
 	}
 	if result.AsClaimed == NotAsClaimed {
-		v := xslices.Find(result.Foremost(recorded.Run.Manifest.Claim), func(anomaly.Violation) bool { return true })
+		claim := recorded.Run.Manifest.Claim
+		var v anomaly.Violation
+		if foremost := result.Foremost(claim); len(foremost) > 0 {
+			v = foremost[0]
+		}
+		found := cmp.Or(v.Sentence, strings.Join(result.Unexpected(claim), ", ")+".")
 		r.addViolations(anomaly.Violation{
 			Anomaly: cmp.Or(v.Anomaly, anomaly.CheckFailed), Key: v.Key, Witness: []history.Operation{d.Operation},
 			Sentence: fmt.Sprintf("In the history that the driver %q wrote, with its own times: %s The file %s has that history.",
-				d.Key, cmp.Or(v.Sentence, strings.Join(result.Unexpected(recorded.Run.Manifest.Claim), ", ")+"."), driverrun.HistoryFile),
+				d.Key, found, driverrun.HistoryFile),
 		})
 	}
 	return ""

@@ -34,7 +34,8 @@ func replaceResult(run *history.Run, result *checker.Result) (rows []summary.Row
 // stays, or if there is none that can be read.
 func correction(dir string, result checker.Result) string {
 	var stored checker.Result
-	if fileversion.Read(filepath.Join(dir, history.ResultFile), fileversion.Result, &stored) != nil || stored.AsClaimed == "" {
+	err := fileversion.Read(filepath.Join(dir, history.ResultFile), fileversion.Result, &stored)
+	if err != nil || stored.AsClaimed == "" {
 		return ""
 	}
 	before, now := summary.Verdict(stored.AsClaimed), summary.Verdict(result.AsClaimed)
@@ -59,10 +60,12 @@ func withCorrections(rows []summary.Row, paths []string, briefs []summary.Summar
 	}
 	var all []summary.Row
 	if len(verdicts) > 0 {
-		all = append(all, summary.Row{Label: correctedLabel, Text: plural.Count(len(verdicts), "stored verdict") + " changed: " + strings.Join(verdicts, ", ")})
+		text := plural.Count(len(verdicts), "stored verdict") + " changed: " + strings.Join(verdicts, ", ")
+		all = append(all, summary.Row{Label: correctedLabel, Text: text})
 	}
 	if len(corrected) > 0 {
-		all = append(all, summary.Row{Label: figuresLabel, Text: "corrected in " + strings.Join(corrected, ", ") + "; -v names them"})
+		text := "corrected in " + strings.Join(corrected, ", ") + "; -v names them"
+		all = append(all, summary.Row{Label: figuresLabel, Text: text})
 	}
 	isOfOneRun := func(row summary.Row) bool { return row.Label == correctedLabel || row.Label == figuresLabel }
 	return append(all, slices.DeleteFunc(slices.Clone(rows), isOfOneRun)...)

@@ -33,7 +33,9 @@ func (r *Runner) home() cluster.Node {
 
 // use notes that a run begins at a node, and returns the function to call at its end.
 func (r *Runner) use(node cluster.Node, purpose driverrun.Purpose) (end func(succeeded bool)) {
-	a, began, atHome := &r.addresses, time.Now(), node == r.home()
+	a := &r.addresses
+	began := time.Now()
+	atHome := node == r.home()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	turn := a.turn
@@ -66,7 +68,9 @@ func (r *Runner) next() cluster.Node {
 	a := &r.addresses
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.MinFunc(nodes, func(x, y cluster.Node) int { return cmp.Or(a.running[x]-a.running[y], a.ended[x].Compare(a.ended[y])) })
+	return slices.MinFunc(nodes, func(x, y cluster.Node) int { // the least busy, and then the one that was idle for longest
+		return cmp.Or(a.running[x]-a.running[y], a.ended[x].Compare(a.ended[y]))
+	})
 }
 
 // failures counts the runs that have failed at a node since the last one succeeded there.

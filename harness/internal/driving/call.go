@@ -29,9 +29,12 @@ var (
 func (r *Runner) call(ctx context.Context, d *drivers.Driver, purpose driverrun.Purpose, node cluster.Node) driverrun.Run {
 	out := newOutput(r.Tally)
 	call := drivers.Call{
-		Cluster: r.Cluster, Nodes: r.Serving(), Node: node, Seed: r.Seed, Number: int(r.runs.Add(1)), Dir: r.dir, Logs: r.logs(), Output: out,
+		Cluster: r.Cluster, Nodes: r.Serving(), Node: node, Seed: r.Seed,
+		Number: int(r.runs.Add(1)), Dir: r.dir, Logs: r.logs(), Output: out,
 	}
-	run := driverrun.Run{Input: driverrun.Input{Purpose: purpose, Number: call.Number, Checks: d.Checks, Records: d.History != nil, Model: d.Model, Traits: r.Traits}}
+	run := driverrun.Run{Input: driverrun.Input{
+		Purpose: purpose, Number: call.Number, Checks: d.Checks, Records: d.History != nil, Model: d.Model, Traits: r.Traits,
+	}}
 	run.Operation = history.Operation{Kind: history.DriverRun, Key: d.Name, Input: history.JSON(run.Input)}
 	if !d.Contained {
 		run.Node = node
@@ -154,10 +157,20 @@ func isInterruption(err error) bool {
 	return errors.Is(err, errInterrupted) || errors.As(err, new(drivers.Interrupted))
 }
 
+// provesNothing reports whether a run's error leaves open what its check would have found.
+func provesNothing(err error, d *drivers.Driver) bool {
+	switch {
+	case isInterruption(err):
+		return true
+	case errors.Is(err, errTimedOut) && !d.MustEnd:
+		return true
+	}
+	return errors.As(err, new(unreadHistory)) || errors.As(err, new(drivers.Undecided))
+}
+
 // conclude sets the outcome of a run that has ended with err, and has printed the text.
 func (r *Runner) conclude(run *driverrun.Run, d *drivers.Driver, err error, text string) {
 	run.Interrupted = isInterruption(err)
-	unknown := run.Interrupted || errors.Is(err, errTimedOut) && !d.MustEnd || errors.As(err, new(unreadHistory)) || errors.As(err, new(drivers.Undecided))
 	if run.Interrupted || run.Recorded {
 		run.Operation.Output = history.JSON(run.Output)
 	}
@@ -165,14 +178,18 @@ func (r *Runner) conclude(run *driverrun.Run, d *drivers.Driver, err error, text
 		run.Outcome = history.OK
 		return
 	}
-	run.Failure, run.Lines = r.Secrets.Mask(err.Error()), lastLines(r.Secrets.Mask(text))
+	run.Failure = r.Secrets.Mask(err.Error())
+	run.Lines = lastLines(r.Secrets.Mask(text))
 	switch {
 	case errors.As(err, new(drivers.NotStarted)):
-		run.Outcome, run.Error = history.Fail, run.Problem()
-	case unknown || !d.Checks: // It may have done a part of its work.
-		run.Outcome, run.Error = history.Info, run.Problem()
+		run.Outcome = history.Fail
+		run.Error = run.Problem()
+	case provesNothing(err, d) || !d.Checks: // It may have done a part of its work.
+		run.Outcome = history.Info
+		run.Error = run.Problem()
 	default:
-		run.Outcome, run.Operation.Output = history.Fail, history.JSON(run.Output)
+		run.Outcome = history.Fail
+		run.Operation.Output = history.JSON(run.Output)
 		return
 	}
 	run.Failure = ""

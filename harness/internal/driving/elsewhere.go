@@ -54,7 +54,8 @@ func frontStore(roles topology.Topology, servers []cluster.Node, links map[clust
 		usesStore = true
 	}
 	alike := len(roles.With(roles.Roles[servers[0]], servers)) == len(servers)
-	return counted && alike && (usesStore || companions)
+	hasStore := usesStore || companions
+	return counted && alike && hasStore
 }
 
 // WorksElsewhere reports whether the load works at all nodes besides its home.

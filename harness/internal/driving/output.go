@@ -15,12 +15,15 @@ import (
 const (
 	// maxLog limits the bytes that are saved of one run's output.
 	maxLog = 1 << 20
-	// maxViolationLogs limits those of all runs whose failure is a violation, and maxOtherLogs those of the rest.
-	maxViolationLogs, maxOtherLogs = 16 << 20, 64 << 20
+	// maxViolationLogs limits those of all runs whose failure is a violation.
+	maxViolationLogs = 16 << 20
+	// maxOtherLogs limits those of the rest.
+	maxOtherLogs = 64 << 20
 	// blockSize is the least that a log counts for, which limits the number of files.
 	blockSize = 4 << 10
 	// A failure is recorded with at most so many lines of its output, each of a limited length.
-	shownLines, shownBytes = 10, 200
+	shownLines = 10
+	shownBytes = 200
 )
 
 // An output reads the assertions in all that one run writes, and keeps the start and the end. Write may be called concurrently.
@@ -43,9 +46,11 @@ func (o *output) Write(text []byte) (int, error) {
 		return len(text), nil
 	}
 	fits := min(len(text), maxLog/2-len(o.start))
-	o.start, o.end = append(o.start, text[:fits]...), append(o.end, text[fits:]...)
+	o.start = append(o.start, text[:fits]...)
+	o.end = append(o.end, text[fits:]...)
 	if excess := len(o.end) - maxLog/2; excess > 0 {
-		o.omitted, o.end = o.omitted+excess, o.end[excess:]
+		o.omitted += excess
+		o.end = o.end[excess:]
 	}
 	return o.assertions.Write(text)
 }

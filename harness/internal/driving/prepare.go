@@ -38,13 +38,15 @@ func (r *Runner) Prepare(ctx context.Context) error {
 	}
 	r.Logf("trying the load without faults …")
 	r.links(ctx) // A world may begin to count at the first reading.
-	before, began := r.Traffic(ctx), time.Now()
+	before := r.Traffic(ctx)
+	began := time.Now()
 	run := r.call(ctx, load, driverrun.Load, r.home())
 	for tried := 1; !run.Succeeded(); tried++ { // Nodes may listen before they serve.
 		patience := startPatience(r.Limits, run)
 		starting := !load.Checks && run.Outcome == history.Info && time.Since(began) < patience
 		seeking := r.LeaderOnly && tried < len(r.Serving())
-		if !starting && !seeking || !concurrently.Sleep(ctx, service.Pause(retryPause, time.Since(began))) {
+		mayRetry := starting || seeking
+		if !mayRetry || !concurrently.Sleep(ctx, service.Pause(retryPause, time.Since(began))) {
 			return failedWithoutFaults("the load", run)
 		}
 		if tried == len(r.Serving())+1 {
@@ -53,7 +55,8 @@ func (r *Runner) Prepare(ctx context.Context) error {
 		run = r.call(ctx, load, driverrun.Load, r.home())
 	}
 	if before != nil && !r.hasConnected(ctx, before) {
-		return errors.New("the load succeeded without connecting to any node, so a trial would test nothing; make it use the address that it is given")
+		return errors.New("the load succeeded without connecting to any node, so a trial would test nothing; " +
+			"make it use the address that it is given")
 	}
 	first := r.addresses.took
 	if first > shortLoad {
@@ -61,7 +64,8 @@ func (r *Runner) Prepare(ctx context.Context) error {
 	}
 	before = r.Traffic(ctx)
 	if run := r.call(ctx, load, driverrun.Load, r.home()); !run.Succeeded() {
-		return fmt.Errorf("a load is repeated, so it must work on what it has left behind; %w", failedWithoutFaults("its second run", run))
+		failure := failedWithoutFaults("its second run", run)
+		return fmt.Errorf("a load is repeated, so it must work on what it has left behind; %w", failure)
 	}
 	r.Quick = min(first, r.addresses.took) <= quickLoad
 	elsewhere := time.Duration(len(r.Serving())-1) * r.addresses.took

@@ -30,8 +30,10 @@ import (
 )
 
 const (
-	// A driver starts at least minGap after the one before it. One that has failed is repeated after retryPause.
-	minGap, retryPause = 10 * time.Millisecond, 200 * time.Millisecond
+	// A driver starts at least minGap after the one before it.
+	minGap = 10 * time.Millisecond
+	// A driver that has failed is repeated after retryPause.
+	retryPause = 200 * time.Millisecond
 	// anytimePause separates the runs of the drivers that run beside all others.
 	anytimePause = 500 * time.Millisecond
 )
@@ -108,7 +110,9 @@ func New(ctx context.Context, source drivers.Source, c Config) (_ *Runner, err e
 		stop: func() {}, kill: func() {}, Ledger: service.NewLedger(c.LeaderOnly),
 		addresses: addresses{running: map[cluster.Node]int{}, ended: map[cluster.Node]time.Time{}},
 	}
-	r.plan, err = guard.Call(ctx, c.Guard, "the target's drivers", func(ctx context.Context) (drivers.Plan, error) { return source(ctx, c.Cluster, c.Random) })
+	r.plan, err = guard.Call(ctx, c.Guard, "the target's drivers", func(ctx context.Context) (drivers.Plan, error) {
+		return source(ctx, c.Cluster, c.Random)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +140,8 @@ func (r *Runner) Start(ctx context.Context, recording Recording) {
 	ctx, r.kill = context.WithCancel(ctx)
 	starting, stop := context.WithCancel(ctx)
 	r.stop = stop
-	repeated, anytime := r.plan.Parallel, rand.New(rand.NewPCG(r.Random.Uint64(), 0))
+	anytime := rand.New(rand.NewPCG(r.Random.Uint64(), 0))
+	repeated := r.plan.Parallel
 	if r.plan.Load != nil {
 		repeated = []drivers.Driver{*r.plan.Load}
 	}
@@ -163,7 +168,8 @@ func (r *Runner) repeat(ctx, starting context.Context, all []drivers.Driver, par
 	slots := make(chan struct{}, max(r.plan.Width, 1))
 	gap := max(minGap, time.Duration(float64(time.Second)/r.Rate))
 	for {
-		chosen, needed := r.Random.IntN(len(all)), 1
+		chosen := r.Random.IntN(len(all))
+		needed := 1
 		if chosen >= parallel {
 			needed = cap(slots)
 		}
@@ -191,9 +197,11 @@ func (r *Runner) repeat(ctx, starting context.Context, all []drivers.Driver, par
 // load runs a driver before the end of the faults.
 func (r *Runner) load(ctx context.Context, d *drivers.Driver) driverrun.Run {
 	node := r.next()
+	endsSoon := r.Quick && !d.Checks
 	if failures := r.failures(node); failures > 0 && node != r.home() { // A node that hangs must not hold up the load.
 		d = r.hurried(*d, time.Duration(failures)*time.Second)
-	} else if r.Bound > 0 && r.Quick && !d.Checks && len(r.Serving()) > 1 { // Only another node can show whether a hang is an outage.
+	} else if r.Bound > 0 && endsSoon && len(r.Serving()) > 1 {
+		// Only another node can show whether a hang is an outage.
 		d = r.hurried(*d, r.Bound/time.Duration(len(r.Serving())))
 	}
 	run := r.call(ctx, d, driverrun.Load, node)
@@ -289,9 +297,11 @@ func (r *Runner) Check(ctx context.Context, unrecovered error) bool {
 		r.settle(ctx)
 		return r.call(ctx, r.plan.Check, driverrun.Check, r.home()).Succeeded()
 	}
-	o := history.Operation{Kind: history.DriverRun, Key: r.plan.Check.Name, Input: history.JSON(driverrun.Input{Purpose: driverrun.Check, Checks: true})}
+	input := driverrun.Input{Purpose: driverrun.Check, Checks: true}
+	o := history.Operation{Kind: history.DriverRun, Key: r.plan.Check.Name, Input: history.JSON(input)}
 	complete := r.invoke(&o)
-	o.Outcome, o.Error = history.Fail, "it was left out, because "+obstacle.Error()
+	o.Outcome = history.Fail
+	o.Error = "it was left out, because " + obstacle.Error()
 	complete()
 	return false
 }

@@ -12,7 +12,8 @@ import (
 // OutlastBounds waits until the final reads can break the claim's bounds. The first updates must have been acknowledged
 // by the given time. restarts says whether all nodes will be restarted after the reads.
 func (f Reads) OutlastBounds(ctx context.Context, firstUpdates time.Duration, restarts bool) {
-	wait := max(f.Limits.Outlasted(guarantee.CalmForBound), firstUpdates+f.Limits.Outlasted(guarantee.OldUpdates)-f.Load.Recorder.Now())
+	untilOld := firstUpdates + f.Limits.Outlasted(guarantee.OldUpdates) - f.Load.Recorder.Now()
+	wait := max(f.Limits.Outlasted(guarantee.CalmForBound), untilOld)
 	if restarts { // which would otherwise excuse the loss of the last updates
 		wait = max(wait, f.Limits.Outlasted(guarantee.FaultsApart))
 	}

@@ -10,7 +10,9 @@ import (
 
 // readBackAfter calls readBack after the final reads that the phases describe, and returns its round. That may find a
 // violation, but must not cure one, so it returns nothing amiss if the reads so far have decided the trial.
-func (f Reads) readBackAfter(ctx context.Context, readBack ReadBack, first settle.Result, timedOut bool, settling, final history.Event) settle.Result {
+func (f Reads) readBackAfter(
+	ctx context.Context, readBack ReadBack, first settle.Result, timedOut bool, settling, final history.Event,
+) settle.Result {
 	decided := sync.OnceValue(func() bool { return f.Decides(ctx, settling, final) })
 	settled := settling.Detail == ""
 	if !settled && settling.Reason == "" && f.Limits.Claim.LimitsLoss() { // All nodes may then rightly lack some updates.

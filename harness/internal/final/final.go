@@ -62,7 +62,8 @@ func (f Reads) Run(ctx context.Context, readBack ReadBack) bool {
 	settling := history.Event{Type: history.PhaseBegins, Phase: history.Settling, Time: stopped}
 	repeats := first.Amiss() != "" && first.Repeatable
 	if repeats && timedOut {
-		settling.Detail, settling.Reason = first.Amiss(), "the first reads timed out"
+		settling.Detail = first.Amiss()
+		settling.Reason = "the first reads timed out"
 	} else if repeats {
 		f.Load.Situation.Note(settling, stopped)
 		final.Time, settling.Detail, settling.Reason = f.repeat(ctx, stopped, first)
@@ -90,7 +91,8 @@ func (f Reads) Run(ctx context.Context, readBack ReadBack) bool {
 // stale reads many times. Those that drain queues cannot. Between rounds, one read of each replica that is behind is
 // repeated and recorded, which measures its lag.
 func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Result) (final time.Duration, amiss, cut string) {
-	progressed, amiss := stopped, last.Amiss()
+	amiss = last.Amiss()
+	progressed := stopped
 	if resumed, _ := f.Load.Situation.TCPResumed(); f.Limits.Requested.Settle == 0 { // an update may wait in an old connection
 		progressed = max(stopped, resumed)
 	}
@@ -98,18 +100,11 @@ func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Re
 	boundsPassed := f.boundsPassed(stopped, last.Disagree) // The first round after that is recorded.
 	reportAt := limits.Silence
 	hasFailed := sync.OnceValue(func() bool { return f.HasFailed(ctx) })
-	for failures, clean := 0, 0; failures < maxFailedRounds; {
+	clean := 0 // rounds in a row that found nothing amiss
+	for failures := 0; failures < maxFailedRounds; {
 		now := f.Load.Recorder.Now()
-		// The pause grows with the wait, and a round begins when the timeout has passed.
-		longest := f.Limits.Settle() / 4
-		if now-progressed > f.Limits.Settle() {
-			longest = (now - progressed) / 2
-		}
-		if !f.Limits.Virtual {
-			longest = min(longest, settleReportEvery)
-		}
-		pause := min(max(now-progressed, (now-stopped)/8, MinPause), longest)
-		pause = min(max(pause, f.Load.Rest()), cmp.Or(boundsPassed, progressed+timeout)-now)
+		nextDue := cmp.Or(boundsPassed, progressed+timeout) // A round begins when the timeout has passed.
+		pause := min(f.pause(now-stopped, now-progressed), nextDue-now)
 		if clean > 0 { // the next round only has to confirm it
 			pause = 0
 		}
@@ -127,8 +122,12 @@ func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Re
 			break
 		}
 		began := f.Load.Recorder.Now()
-		due, testsBounds := began >= max(progressed+timeout, boundsPassed), boundsPassed > 0 && began >= boundsPassed
-		recorded := due && clean == 0 || clean+1 >= cleanRounds || last.Drains || testsBounds
+		due := began >= max(progressed+timeout, boundsPassed)
+		testsBounds := boundsPassed > 0 && began >= boundsPassed
+		mayGiveUp := due && clean == 0
+		mayConfirm := clean+1 >= cleanRounds
+		mayBeLast := mayGiveUp || mayConfirm
+		recorded := mayBeLast || last.Drains || testsBounds
 		if testsBounds {
 			boundsPassed = 0
 		}
@@ -145,19 +144,34 @@ func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Re
 		if round.Amiss() != "" || !round.Complete {
 			clean = 0
 		}
-		last, amiss = round, cmp.Or(round.Amiss(), amiss)
+		last = round
+		amiss = cmp.Or(round.Amiss(), amiss)
+		stuck := recorded && due && !round.Improved
 		switch {
 		case timedOut:
 			failures = maxFailedRounds
-		case recorded && due && round.Missing && !round.Improved: // reads that failed do not excuse this
+		case stuck && round.Missing: // reads that failed do not excuse this
 			return began, round.Amiss(), ""
 		case !round.Complete && due:
 			failures++
-		case clean >= cleanRounds, round.Complete && recorded && clean == 0 && due && !round.Improved:
+		case clean >= cleanRounds, stuck && round.Complete && clean == 0:
 			return began, round.Amiss(), ""
 		}
 	}
 	return 0, amiss, "the repeated reads failed"
+}
+
+// pause returns the time between two rounds, which grows with the wait and with the time since the last progress.
+func (f Reads) pause(waited, stalled time.Duration) time.Duration {
+	longest := f.Limits.Settle() / 4
+	if stalled > f.Limits.Settle() {
+		longest = stalled / 2
+	}
+	if !f.Limits.Virtual {
+		longest = min(longest, settleReportEvery)
+	}
+	grown := max(stalled, waited/8, MinPause)
+	return max(min(grown, longest), f.Load.Rest())
 }
 
 // reportWait prints a line about a wait that has reached the length due, and returns when the next line is due.
@@ -167,7 +181,8 @@ func (f Reads) reportWait(waited, due time.Duration, amiss string, last settle.R
 		f.Logf("%s; repeating the final reads until that has not improved for %v …", amiss, timeout)
 	case f.Limits.Virtual: // the wait passes in a moment
 	case last.Lacking > 0:
-		f.Logf("still settling after %.0f s: a node lacks at least %s …", waited.Seconds(), plural.Count(last.Lacking, "acknowledged update"))
+		lacking := plural.Count(last.Lacking, "acknowledged update")
+		f.Logf("still settling after %.0f s: a node lacks at least %s …", waited.Seconds(), lacking)
 	default:
 		f.Logf("still settling after %.0f s: %s …", waited.Seconds(), amiss)
 	}
@@ -178,7 +193,8 @@ func (f Reads) reportWait(waited, due time.Duration, amiss string, last settle.R
 func (f Reads) patience(last settle.Result, progressed time.Duration) time.Duration {
 	healed := f.Load.Situation.LastHealed()
 	limit := f.Limits.CatchUp(last.Disagree)
-	if last.Disagree && healed > 0 && f.Limits.Requested.Settle == 0 && f.Limits.NeedsAgreement() {
+	mayAwaitRetry := last.Disagree && healed > 0 // A replica may try to reconnect only rarely.
+	if mayAwaitRetry && f.Limits.Requested.Settle == 0 && f.Limits.NeedsAgreement() {
 		return max(limit, (healed + limits.ReplicaRetry - progressed).Round(time.Second))
 	}
 	return limit
@@ -188,7 +204,8 @@ func (f Reads) patience(last settle.Result, progressed time.Duration) time.Durat
 // last seen to make progress when it had been given the time catchingUp.
 func (f Reads) cannotSettle(catchingUp, pause time.Duration) string {
 	if timeout := f.Limits.CatchUp(true); catchingUp >= limits.MaxSettleTimeouts*timeout {
-		return fmt.Sprintf("the system was still catching up after %d times %s", limits.MaxSettleTimeouts, f.Limits.Describe("Settle", timeout))
+		limit := f.Limits.Describe("Settle", timeout)
+		return fmt.Sprintf("the system was still catching up after %d times %s", limits.MaxSettleTimeouts, limit)
 	}
 	if !f.Limits.Virtual && !f.Limits.Fits(pause, limits.ForCheck+time.Second) {
 		return limits.ErrOutOfTime.Error()

@@ -20,7 +20,8 @@ func (f Reads) DetectReadRepair(ctx context.Context, keys []string) {
 	if f.Limits.Claim.Bound(guarantee.CalmForBound) > 0 { // the first final reads must test that bound
 		return
 	}
-	wait, waited := f.Limits.Cache(), false
+	wait := f.Limits.Cache()
+	waited := false
 	for i, key := range keys {
 		disagree, answered := f.readKey(ctx, key)
 		if !answered {

@@ -83,7 +83,8 @@ func (w Wait) update(ctx context.Context, r *replica) {
 	if now.Index > r.highest || now.Index == 0 && now.Hash != r.Hash {
 		r.progressed = w.Now()
 	}
-	r.Position, r.highest = now, max(r.highest, now.Index)
+	r.Position = now
+	r.highest = max(r.highest, now.Index)
 }
 
 // assess returns the outcome if the wait ended now, and whether any node deserves more time.
@@ -103,14 +104,19 @@ func (w Wait) assess(replicas []*replica, goals map[string]uint64) (outcome hist
 		}
 		lag := history.Lag{Node: r.node, Stalled: outcome.Time - r.progressed}
 		lag.TimedOut = lag.Stalled >= w.Timeout
-		switch goal, reference := goals[r.Group], references[r.Group]; {
+		goal := goals[r.Group]
+		reference := references[r.Group]
+		lacksIndex := !r.HasIndex && r.Index == 0
+		switch {
 		case r.err != nil:
 			lag.Error = r.err.Error()
-		case goal > 0 && reference.HasIndex && !r.HasIndex && r.Index == 0: // such as an arbiter
+		case goal > 0 && reference.HasIndex && lacksIndex: // such as an arbiter
 			r.caughtUp = true
 		case goal > 0:
 			r.caughtUp = r.Index >= goal || goal-r.Index <= w.MaxLag
-			lag.Index, lag.Goal, lag.Ahead = r.Index, goal, reference.node
+			lag.Index = r.Index
+			lag.Goal = goal
+			lag.Ahead = reference.node
 		default:
 			r.caughtUp = r.Hash == reference.Hash || r.Hash == ""
 			lag.Ahead = reference.node
@@ -133,10 +139,15 @@ func mostAdvanced(replicas []*replica) map[string]*replica {
 			count[r.Position]++
 		}
 	}
+	beats := func(r, other *replica) bool {
+		if r.Required != other.Required {
+			return r.Required > other.Required
+		}
+		return count[r.Position] > count[other.Position]
+	}
 	best := map[string]*replica{}
 	for _, r := range answering {
-		b := best[r.Group]
-		if b == nil || r.Required > b.Required || r.Required == b.Required && count[r.Position] > count[b.Position] {
+		if b := best[r.Group]; b == nil || beats(r, b) {
 			best[r.Group] = r
 		}
 	}

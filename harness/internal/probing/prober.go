@@ -94,7 +94,8 @@ func (p *Prober) AwaitCatchUp(ctx context.Context) *history.CatchUp {
 		}
 		outcome = new(probed.Run(ctx))
 	}
-	if p.ReadLog != nil && !hasIndex && (outcome == nil || len(outcome.Behind) == 0) {
+	foundLag := outcome != nil && len(outcome.Behind) > 0
+	if p.ReadLog != nil && !hasIndex && !foundLag {
 		wait.Read = p.storedPosition
 		outcome = new(wait.Run(ctx))
 		outcome.FromLog = true
@@ -119,7 +120,9 @@ func (p *Prober) storedPosition(ctx context.Context, node cluster.Node) (Positio
 func (p *Prober) Write(catchUp *history.CatchUp) error {
 	probes := history.Probes{CatchUp: catchUp, MemberViews: p.views}
 	if p.Sampler != nil {
-		probes.Probed, probes.DurableTerm, probes.Samples = true, p.DurableTerm, p.Sampler.Samples()
+		probes.Probed = true
+		probes.DurableTerm = p.DurableTerm
+		probes.Samples = p.Sampler.Samples()
 	}
 	p.scanAssertions(p.Tally, filepath.Join(p.Dir, history.LogsDir))
 	probes.Assertions, probes.AssertionErrors = p.Tally.Result()

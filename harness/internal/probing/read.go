@@ -34,8 +34,11 @@ func Guarded(g *guard.Guard, nodes []cluster.Node, timeout time.Duration, read R
 		case <-ctx.Done():
 			return history.NodeState{}, ctx.Err()
 		}
-		state, err := guard.Call(ctx, g, "the target's Probe", func(ctx context.Context) (history.NodeState, error) { return read(ctx, node) })
-		state.Hash, state.Group = storable(state.Hash), storable(state.Group)
+		state, err := guard.Call(ctx, g, "the target's Probe", func(ctx context.Context) (history.NodeState, error) {
+			return read(ctx, node)
+		})
+		state.Hash = storable(state.Hash)
+		state.Group = storable(state.Group)
 		return state, err
 	}
 }

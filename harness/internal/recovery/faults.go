@@ -40,14 +40,18 @@ func (w *Waiter) Recovered() bool {
 func (w *Waiter) Undecided(next history.Event) bool {
 	isStuck := func(node cluster.Node) bool {
 		sinceRestart := service.Span{From: w.Load.Situation.Restarted(node), To: w.Load.Recorder.Now() - stuckAfter}
-		return w.Nodes.mustServe(node) && (w.Ledger.NodeFails(node, sinceRestart) || w.keepsFaltering(node, sinceRestart))
+		if !w.Nodes.mustServe(node) {
+			return false
+		}
+		return w.Ledger.NodeFails(node, sinceRestart) || w.keepsFaltering(node, sinceRestart)
 	}
 	if next.Of().Ends && !w.Load.LeaderOnly && slices.ContainsFunc(w.Load.Serving(), isStuck) {
 		return true
 	}
 	bounded := w.Limits.Outlasted(guarantee.LongFault) > 0
 	since := max(w.Load.Situation.LastHealed(), w.lately())
-	if bounded && slices.ContainsFunc(w.Ledger.Lapses(nil, since), func(l service.Lapse) bool { return l.State == service.NotServed }) {
+	fails := func(l service.Lapse) bool { return l.State == service.NotServed }
+	if bounded && slices.ContainsFunc(w.Ledger.Lapses(nil, since), fails) {
 		return true
 	}
 	return w.Ledger.KindFails(w.Load.Serving(), provenFailures)
@@ -57,7 +61,11 @@ func (w *Waiter) Undecided(next history.Event) bool {
 // explain that, unless it has failed again after the last one, when the cluster served.
 func (w *Waiter) keepsFaltering(node cluster.Node, began service.Span) bool {
 	lapse, found := w.Ledger.Faltering(node, began.From)
-	if !found || !lapse.Intermittent || lapse.Falters >= began.To || !w.isStillAsked(lapse) {
+	if !found || !lapse.Intermittent {
+		return false
+	}
+	tooRecent := lapse.Falters >= began.To
+	if tooRecent || !w.isStillAsked(lapse) {
 		return false
 	}
 	healed := w.Load.Situation.LastHealed()
@@ -67,7 +75,8 @@ func (w *Waiter) keepsFaltering(node cluster.Node, began service.Span) bool {
 // Watch records when restarted nodes are up, because an outage counts only from then. Under a bound on outages, it also
 // lowers the rate while requests time out without a fault, which ends an outage that overload has caused.
 func (w *Waiter) Watch(ctx context.Context) {
-	pause, bound := startingProbe, w.Limits.Claim.Bound(guarantee.LongFault)
+	pause := startingProbe
+	bound := w.Limits.Claim.Bound(guarantee.LongFault)
 	if bound > 0 {
 		const probesPerBound = 10
 		pause = min(pause, max(bound/probesPerBound, listening.Probe))
@@ -77,10 +86,15 @@ func (w *Waiter) Watch(ctx context.Context) {
 	timesOut := func(l service.Lapse) bool {
 		return l.Kind == "" && l.State == service.NotServed && l.Last.Reply == opclass.TimedOut
 	}
+	mayBeUp := func(node cluster.Node) bool {
+		if !w.Nodes.isStarting(node) {
+			return false
+		}
+		return bound > 0 || w.Load.Recorder.Now()-w.Load.Situation.Restarted(node) >= time.Second
+	}
 	for concurrently.Sleep(ctx, pause) {
-		w.Load.Calibration.Ease(bound > 0 && !w.Load.Situation.Faulty() && slices.ContainsFunc(w.Ledger.Lapses(nil, w.lately()), timesOut))
-		w.Nodes.probe(ctx, xslices.Filter(w.Load.Members.Nodes(), func(node cluster.Node) bool {
-			return w.Nodes.isStarting(node) && (bound > 0 || w.Load.Recorder.Now()-w.Load.Situation.Restarted(node) >= time.Second)
-		}))
+		boundApplies := bound > 0 && !w.Load.Situation.Faulty()
+		w.Load.Calibration.Ease(boundApplies && slices.ContainsFunc(w.Ledger.Lapses(nil, w.lately()), timesOut))
+		w.Nodes.probe(ctx, xslices.Filter(w.Load.Members.Nodes(), mayBeUp))
 	}
 }

@@ -21,7 +21,8 @@ import (
 // timeout begins when the other nodes are up.
 func (w *Waiter) AwaitStable(ctx context.Context, healed time.Duration, supervisor *supervise.Cluster) {
 	for deadline := healed + w.Timeout(); len(supervisor.Loops()) > 0 && concurrently.Sleep(ctx, listening.Probe); {
-		now, loops := w.Load.Recorder.Now(), supervisor.Loops()
+		now := w.Load.Recorder.Now()
+		loops := supervisor.Loops()
 		otherStarts := slices.ContainsFunc(w.Load.Members.Nodes(), func(node cluster.Node) bool {
 			return w.Nodes.isStarting(node) && !slices.ContainsFunc(loops, func(l supervise.Loop) bool { return l.Node == node })
 		})
@@ -30,8 +31,11 @@ func (w *Waiter) AwaitStable(ctx context.Context, healed time.Duration, supervis
 		}
 		s := shortfall{outOfTime: !w.Limits.Fits(listening.Probe, limits.ForFinalReads), down: map[cluster.Node]error{}}
 		for _, loop := range loops {
-			if exited := now - time.Since(loop.Exited); exited > deadline || s.outOfTime && exited > healed {
-				s.down[loop.Node] = fmt.Errorf("%w %s in a row, last with %s", errLoops, plural.Count(loop.Exits, "time"), loop.Status)
+			exited := now - time.Since(loop.Exited)
+			cannotBeAwaited := s.outOfTime && exited > healed
+			if exited > deadline || cannotBeAwaited {
+				times := plural.Count(loop.Exits, "time")
+				s.down[loop.Node] = fmt.Errorf("%w %s in a row, last with %s", errLoops, times, loop.Status)
 			}
 		}
 		if len(s.down) == 0 && !s.outOfTime {

@@ -26,7 +26,8 @@ const quorumHold = 2 * time.Second
 
 // AwaitQuorum waits until the quorum acknowledges an update and a read, and records a [history.Liveness] event.
 func (w *Waiter) AwaitQuorum(ctx context.Context, quorum []cluster.Node) {
-	healed, logSizes := w.Load.Recorder.Now(), w.logSizes()
+	healed := w.Load.Recorder.Now()
+	logSizes := w.logSizes()
 	w.Load.Focus.Expect(history.Never)
 	event := history.Event{Type: history.Liveness, Nodes: quorum}
 	missing, err := w.awaitProgress(ctx, quorum, healed)
@@ -36,7 +37,8 @@ func (w *Waiter) AwaitQuorum(ctx context.Context, quorum []cluster.Node) {
 		w.Fail()
 		event.Detail = "no " + strings.Join(missing, " and no ") + " was acknowledged"
 	}
-	event.Took, event.Elections = w.Load.Recorder.Now()-healed, w.countElections(logSizes)
+	event.Took = w.Load.Recorder.Now() - healed
+	event.Elections = w.countElections(logSizes)
 	w.Load.Recorder.Event(event)
 }
 
@@ -60,7 +62,8 @@ func (w *Waiter) awaitProgress(ctx context.Context, quorum []cluster.Node, heale
 		if waited >= timeout {
 			others := xslices.Filter(w.Load.Members.Nodes(), func(node cluster.Node) bool { return !slices.Contains(quorum, node) })
 			if _, starting := w.Nodes.down(ctx, quorum, others); len(starting) > 0 {
-				return nil, fmt.Errorf("%s had no open port within %s", strings.Join(starting, " "), w.Limits.Describe("Recovery", timeout))
+				limit := w.Limits.Describe("Recovery", timeout)
+				return nil, fmt.Errorf("%s had no open port within %s", strings.Join(starting, " "), limit)
 			}
 			return missing, nil
 		}

@@ -81,7 +81,8 @@ type shortfall struct {
 func (w *Waiter) shortfallOf(lapses []service.Lapse, since time.Duration) (s shortfall) {
 	mayBeAsked := w.Load.Recorder.Now()-since < requestPatience+w.Load.Calibration.Timeout()
 	for _, lapse := range lapses {
-		fails := lapse.State == service.NotServed || lapse.Group == service.Any && w.Load.Awaits(lapse.Node)
+		hangs := lapse.Group == service.Any && w.Load.Awaits(lapse.Node)
+		fails := lapse.State == service.NotServed || hangs
 		if lapse.IsPartOfNode() && !fails && !mayBeAsked {
 			continue
 		}
@@ -90,7 +91,8 @@ func (w *Waiter) shortfallOf(lapses []service.Lapse, since time.Duration) (s sho
 		}
 		prompt := lapse.Falters > 0 && lapse.Last.Reply != opclass.TimedOut
 		s.waits = true
-		s.wide = s.wide || lapse.Kind == "" && !prompt
+		wide := lapse.Kind == "" && !prompt
+		s.wide = s.wide || wide
 		s.falters = s.falters || prompt
 		s.fails = s.fails || fails
 		if fails && lapse.Node != "" {
@@ -115,30 +117,37 @@ func (w *Waiter) lapses(since time.Duration) []service.Lapse {
 
 // basics is the shortfall of a cluster in which each node only has to serve something.
 func (w *Waiter) basics(since time.Duration) shortfall {
-	return w.shortfallOf(slices.DeleteFunc(w.lapses(since), func(l service.Lapse) bool { return l.Kind != "" || l.IsPartOfNode() }), since)
+	isNarrow := func(l service.Lapse) bool { return l.Kind != "" || l.IsPartOfNode() }
+	return w.shortfallOf(slices.DeleteFunc(w.lapses(since), isNarrow), since)
 }
 
 // await is the one wait for recovery. It calls observe, which returns false to give up, until nothing is missing and all
 // nodes are up, or until the timeout. The default timeout begins when the restarted nodes are up, for which they have the
-// start timeout. They have that under any timeout if no request is waiting for them. It does not wait for a node that has exited, because nothing brings that back.
+// start timeout. They have that under any timeout if no request is waiting for them. It does not wait for a node that has
+// exited, because nothing brings that back.
 func (w *Waiter) await(ctx context.Context, since, timeout time.Duration, observe func() (shortfall, bool)) (_ shortfall, ok bool) {
-	for deadline, probed := since+timeout, since; ; {
-		now, pause := w.Load.Recorder.Now(), poll
+	deadline := since + timeout
+	probed := since
+	for {
+		now := w.Load.Recorder.Now()
 		s, goesOn := observe()
 		s.outOfTime = now < deadline && !w.Limits.Fits(poll, limits.ForFinalReads)
 		if !s.waits || now >= min(deadline, probed+startingProbe) {
 			probed = now
 			s.down, s.starting = w.Nodes.down(ctx, s.nodes, w.reported)
 		}
-		if len(s.starting) > 0 && (w.Limits.Requested.Recovery == 0 || !s.waits) {
+		hasStartTimeout := w.Limits.Requested.Recovery == 0 || !s.waits
+		if len(s.starting) > 0 && hasStartTimeout {
 			deadline = max(deadline, now+w.Timeout())
 			if now >= since+max(w.Limits.Start, timeout) {
 				deadline = now
 			}
 		}
-		if !s.waits && len(s.down) == 0 || now >= deadline || s.outOfTime {
+		recovered := !s.waits && len(s.down) == 0
+		if recovered || now >= deadline || s.outOfTime {
 			return s, ctx.Err() == nil
 		}
+		pause := poll
 		if !s.waits {
 			pause = max(listening.Probe, service.Pause(0, now-since))
 		}
@@ -155,11 +164,13 @@ func (w *Waiter) Await(ctx context.Context, healed time.Duration) {
 	var narrowed time.Duration       // how long the wait was wide
 	doubted := w.Load.Recorder.Now() // when the wait began, or keys last failed everywhere
 	s, ok := w.await(ctx, healed, w.Timeout(), func() (shortfall, bool) {
-		s, waited := w.shortfallOf(w.lapses(healed), healed), w.Load.Recorder.Now()-healed
+		s := w.shortfallOf(w.lapses(healed), healed)
+		waited := w.Load.Recorder.Now() - healed
 		keysFail := w.Load.KeysFail()
 		if keysFail {
 			doubted = w.Load.Recorder.Now()
-			s.waits, s.fails = true, true
+			s.waits = true
+			s.fails = true
 		} else if w.Load.KeysInDoubt(healed, doubted) {
 			s.waits = true
 		}
@@ -182,7 +193,8 @@ func (w *Waiter) Await(ctx context.Context, healed time.Duration) {
 		return s, !w.Load.Finished()
 	})
 	if stopped := w.Nodes.stopped(); ok {
-		s.nodes, s.fails = append(s.nodes, stopped...), s.fails || len(stopped) > 0
+		s.nodes = append(s.nodes, stopped...)
+		s.fails = s.fails || len(stopped) > 0
 		w.record(ctx, s, healed, "")
 	}
 }
@@ -225,7 +237,8 @@ func (w *Waiter) AwaitRestart(ctx context.Context, restarted, timeout time.Durat
 	case !ok || len(w.Nodes.stopped()) > 0: // the crash is recorded
 		return "", "a node did not start again"
 	case s.fails:
-		return cmp.Or(Describe(history.Event{Nodes: s.nodes}), "no read was acknowledged") + "; example error: " + w.Load.Counts().Example, ""
+		missing := cmp.Or(Describe(history.Event{Nodes: s.nodes}), "no read was acknowledged")
+		return missing + "; example error: " + w.Load.Counts().Example, ""
 	}
 	w.record(ctx, s, restarted, "")
 	return "", ""
@@ -235,28 +248,37 @@ func (w *Waiter) AwaitRestart(ctx context.Context, restarted, timeout time.Durat
 func (w *Waiter) record(ctx context.Context, s shortfall, since time.Duration, mode string) {
 	now := w.Load.Recorder.Now()
 	add := func(event history.Event) {
-		event.Type, event.Time, event.Took, event.Reason = history.Unserved, now, now-since, w.excuse(s)
+		event.Type = history.Unserved
+		event.Time = now
+		event.Took = now - since
+		event.Reason = w.excuse(s)
 		if event.Reason == "" && event.Mode != service.HealthMode && len(event.Nodes) > 0 {
 			event.Listening = listening.OfUnserved(ctx, w.Load.Members, event.Nodes, w.Nodes.Ports)
 		}
 		w.Fail()
 		w.Load.Recorder.Event(event)
-		w.Logf("%.1f s into the recovery phase, %s", event.Took.Seconds(), cmp.Or(Describe(event), "some requests are still not served"))
+		missing := cmp.Or(Describe(event), "some requests are still not served")
+		w.Logf("%.1f s into the recovery phase, %s", event.Took.Seconds(), missing)
 	}
-	mayStillStart := s.outOfTime || w.Limits.Requested.Recovery > 0 && s.waits
+	lackedStartTimeout := w.Limits.Requested.Recovery > 0 && s.waits
+	mayStillStart := s.outOfTime || lackedStartTimeout
 	for _, node := range slices.Sorted(maps.Keys(s.down)) {
 		w.reported = append(w.reported, node)
-		owes := w.Nodes.owesHealth(node) || errors.Is(s.down[node], errLoops)
+		why := s.down[node]
+		only := []cluster.Node{node}
+		owes := w.Nodes.owesHealth(node) || errors.Is(why, errLoops)
 		switch {
-		case !owes || slices.Contains(s.nodes, node):
-		case mayStillStart && errors.Is(s.down[node], errClosed):
-		case !s.fails && w.Nodes.mayStayClosed(node, s.down[node]):
-			w.Load.Recorder.Event(history.Event{Type: marks.Unconfirmed, Mode: marks.ClosedPort, Nodes: []cluster.Node{node}, Took: now - since})
+		case !owes:
+		case slices.Contains(s.nodes, node): // The event about the requests names it.
+		case mayStillStart && errors.Is(why, errClosed):
+		case !s.fails && w.Nodes.mayStayClosed(node, why):
+			w.Load.Recorder.Event(history.Event{Type: marks.Unconfirmed, Mode: marks.ClosedPort, Nodes: only, Took: now - since})
 		default:
-			add(history.Event{Mode: service.HealthMode, Nodes: []cluster.Node{node}, Detail: w.Load.Secrets.Mask(s.down[node].Error())})
+			add(history.Event{Mode: service.HealthMode, Nodes: only, Detail: w.Load.Secrets.Mask(why.Error())})
 		}
 	}
-	event := history.Event{Mode: mode, Nodes: xslices.Filter(w.Load.Members.Nodes(), func(node cluster.Node) bool { return slices.Contains(s.nodes, node) })}
+	askedInVain := func(node cluster.Node) bool { return slices.Contains(s.nodes, node) }
+	event := history.Event{Mode: mode, Nodes: xslices.Filter(w.Load.Members.Nodes(), askedInVain)}
 	if len(s.lacks) > 0 {
 		event.Detail = "no " + strings.Join(s.lacks, " and no ") + " was acknowledged"
 	}
@@ -280,7 +302,8 @@ func (w *Waiter) excuse(s shortfall) string {
 	case s.outOfTime:
 		excuses = append([]string{"because " + limits.ErrOutOfTime.Error()}, excuses...)
 	case len(s.starting) > 0 && limit > 0 && s.waits:
-		excuses = append(excuses, fmt.Sprintf("because %s may still be starting: it was not up within %s", strings.Join(s.starting, " "), w.Limits.Describe("Recovery", limit)))
+		const text = "because %s may still be starting: it was not up within %s"
+		excuses = append(excuses, fmt.Sprintf(text, strings.Join(s.starting, " "), w.Limits.Describe("Recovery", limit)))
 	case len(untested) > 0:
 		excuses = append(excuses, fmt.Sprintf("while %s, a dependency or a node with damaged files, was not up", untested[0]))
 	case len(s.lacks) == 0 && slices.ContainsFunc(s.nodes, w.Load.Members.MayExit):
@@ -298,7 +321,11 @@ func (w *Waiter) lately() time.Duration {
 // since then and stopped again.
 func (w *Waiter) lastRelapse(healed time.Duration) time.Duration {
 	lately := w.lately()
-	if lately > healed && !w.shortfallOf(w.lapses(healed), healed).wide && w.shortfallOf(w.lapses(lately), lately).fails {
+	if lately <= healed {
+		return healed
+	}
+	hasServed := !w.shortfallOf(w.lapses(healed), healed).wide
+	if hasServed && w.shortfallOf(w.lapses(lately), lately).fails {
 		return lately
 	}
 	return healed

@@ -40,7 +40,8 @@ type Nodes struct {
 // Survey finds out which of the nodes listen or are healthy before the faults. It tries each again until end is called, which
 // returns once each has been tried. Nodes that are not surveyed are assumed to have ports.
 func (n *Nodes) Survey(ctx context.Context, nodes []cluster.Node) (end, stop func()) {
-	n.before, n.up = map[cluster.Node]bool{}, map[cluster.Node]time.Duration{}
+	n.before = map[cluster.Node]bool{}
+	n.up = map[cluster.Node]time.Duration{}
 	ctx, cancel := context.WithCancel(ctx)
 	var surveying, first sync.WaitGroup
 	warm := make(chan struct{})
@@ -91,7 +92,8 @@ func (n *Nodes) check(ctx context.Context, node cluster.Node) error {
 func (n *Nodes) probe(ctx context.Context, nodes []cluster.Node) map[cluster.Node]error {
 	down := map[cluster.Node]error{}
 	concurrently.Do(nodes, func(node cluster.Node) {
-		began, starting := n.Load.Recorder.Now(), n.isStarting(node)
+		began := n.Load.Recorder.Now()
+		starting := n.isStarting(node)
 		err := n.check(ctx, node)
 		if starting && err == nil {
 			n.noteReopened(node)
@@ -99,7 +101,8 @@ func (n *Nodes) probe(ctx context.Context, nodes []cluster.Node) map[cluster.Nod
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		listened, surveyed := n.before[node]
-		if portless := errors.Is(err, errClosed) && surveyed && !listened; err != nil && !portless {
+		portless := errors.Is(err, errClosed) && surveyed && !listened
+		if err != nil && !portless {
 			down[node] = err
 		} else if starting && ctx.Err() == nil && n.Load.Situation.Restarted(node) <= began {
 			n.up[node] = began
@@ -147,5 +150,7 @@ func (n *Nodes) mustServe(node cluster.Node) bool {
 
 // stopped returns the members that should run, and do not.
 func (n *Nodes) stopped() []cluster.Node {
-	return slices.DeleteFunc(slices.Clone(n.Load.Members.Nodes()), func(node cluster.Node) bool { return n.runs(node) || n.Topology.IsDriver(node) })
+	return slices.DeleteFunc(slices.Clone(n.Load.Members.Nodes()), func(node cluster.Node) bool {
+		return n.runs(node) || n.Topology.IsDriver(node)
+	})
 }

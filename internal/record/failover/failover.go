@@ -45,22 +45,28 @@ type Standstill struct {
 
 // String returns a clause such as "the other nodes served nothing for 46.2 s while n1 was cut off".
 func (s Standstill) String() string {
-	what, verb, state := "nothing", "was", "paused"
+	what := "nothing"
 	if s.ServedReads {
 		what = "no updates"
 	}
+	verb := "was"
 	if len(s.Fault.Nodes) > 1 {
 		verb = "were"
 	}
+	victims := plural.And(s.Fault.Nodes) + " " + verb + " " + s.stateOfVictims()
+	return fmt.Sprintf("the other nodes served %s for %.1f s while %s", what, s.Length().Seconds(), victims)
+}
+
+func (s Standstill) stateOfVictims() string {
 	switch family := s.Fault.Of(); {
 	case s.Partial:
-		state = "partly cut off"
+		return "partly cut off"
 	case family.Cuts:
-		state = "cut off"
+		return "cut off"
 	case family.Ends:
-		state = "down"
+		return "down"
 	}
-	return fmt.Sprintf("the other nodes served %s for %.1f s while %s %s %s", what, s.Length().Seconds(), plural.And(s.Fault.Nodes), verb, state)
+	return "paused"
 }
 
 // Standstills returns those that lasted for the failover timeout or longer than the bound, or at which the harness
@@ -85,13 +91,20 @@ func Standstills(run *history.Run, claim history.Availability, bound time.Durati
 		}
 		s := Standstill{Span: inForce(run, fault), Fault: fault}
 		s.GaveUp = gaveUp(run, s.Span)
-		if !matters(s) || !s.narrow(record()) || !matters(s) {
+		if !matters(s) { // Even the whole fault is too short, so the record is not needed.
+			continue
+		}
+		if stoodStill := s.narrow(record()); !stoodStill || !matters(s) {
 			continue
 		}
 		late := secondHalf(s.Span)
 		s.Whole = s.Length() >= whole
 		s.Partial = !calm.HasMajority(run, late, history.WithMajority)
-		if !s.Partial || claim != history.WithMajority && calm.HasMajority(run, late, history.WithPartialPartitions) {
+		mayStopIfPartial := claim == history.WithMajority
+		if s.Partial && mayStopIfPartial {
+			continue
+		}
+		if !s.Partial || calm.HasMajority(run, late, history.WithPartialPartitions) {
 			found = append(found, s)
 		}
 	}
@@ -109,7 +122,8 @@ func Unobserved(run *history.Run) (incident.Incident, bool) {
 		if !takesNodesAway(fault) || gaveUp(run, inForce(run, fault)) == "" {
 			continue
 		}
-		record, late := service.Of(run), secondHalf(inForce(run, fault))
+		record := service.Of(run)
+		late := secondHalf(inForce(run, fault))
 		asked := record.Requests(opclass.Updates, record.Nodes(), late).Count()
 		if asked > 0 && asked == record.Requests(opclass.Updates, fault.Nodes, late).Count() {
 			return fault, true
@@ -164,5 +178,7 @@ func (s *Standstill) narrow(record *service.Record) bool {
 	s.ServedReads = record.LastAnswer(opclass.Reads, others, s.To) > secondHalf(s.Span).From
 	failures := record.Requests(opclass.Updates, others, s.Span).Count()
 	down := record.Timeline(opclass.Updates, others, s.Span).Down()
-	return failures >= minFailures && down >= s.Length()/2 && s.Length() >= min(fault.Length()/2, DefaultTimeout)
+	askedInVain := failures >= minFailures && down >= s.Length()/2
+	mostOfFault := s.Length() >= min(fault.Length()/2, DefaultTimeout)
+	return askedInVain && mostOfFault
 }
