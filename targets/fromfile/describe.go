@@ -21,6 +21,7 @@ var dialect = description.Dialect{
 		Restart: "restart", StopSignal: "stop-signal", StopGracePeriod: "stop-grace-period",
 	},
 	ExtraPortsFollowMain: true,
+	ChecksUnusedPolicy:   true,
 	LeaderOnlyAdvice:     `add "leader-only: true"`,
 	IsFatal:              isBroken,
 	AsksStoppedNodes:     true,
@@ -40,6 +41,8 @@ func explainProblem(p *description.Problem) error {
 	var keys []string
 	if p.Role != "" {
 		keys = append(keys, "roles", p.Role)
+	} else if p.InRole {
+		keys = append(keys, "roles")
 	}
 	if p.Setting != "" {
 		keys = append(keys, p.Setting)

@@ -6,6 +6,8 @@ type Dialect struct {
 
 	// ExtraPortsFollowMain refuses a main port that leaves no room for the extra ports after it.
 	ExtraPortsFollowMain bool
+	// ChecksUnusedPolicy refuses an invalid policy of the system even if every role replaces it.
+	ChecksUnusedPolicy bool
 
 	// AlwaysListens requires a serving node to accept connections on its main port even if it answers requests.
 	AlwaysListens bool

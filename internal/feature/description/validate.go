@@ -17,8 +17,10 @@ var ErrNoProgram = errors.New("the nodes have no program")
 
 // A Problem is a mistake in a description. The front end says where the user finds it.
 type Problem struct {
-	// Role is empty if the mistake is in the system's own settings.
+	// Role is empty if the mistake is in the system's own settings, or in a role without a name.
 	Role string
+	// InRole means that Setting is the role's, not the system's.
+	InRole bool
 	// Setting is the user's name for the wrong setting. It is empty if no single one is wrong.
 	Setting string
 	Err     error
@@ -26,6 +28,11 @@ type Problem struct {
 
 // Validate returns the first problem of the roles, or nil.
 func (s System) Validate() *Problem {
+	if s.Dialect.ChecksUnusedPolicy {
+		if problem := s.validatePolicy(Role{}); problem != nil {
+			return problem
+		}
+	}
 	for _, r := range s.Roles {
 		if problem := cmp.Or(s.validateProgram(r), s.validateNodes(r), s.validatePort(r), s.validatePolicy(r)); problem != nil {
 			return problem
@@ -36,7 +43,7 @@ func (s System) Validate() *Problem {
 
 func (s System) validateProgram(r Role) *Problem {
 	if own := r.Settings.FirstOwn(); s.Compose && own != "" {
-		return &Problem{r.Name, own, errors.New("the Compose file says how nodes run; move the role's settings there")}
+		return r.problem(own, errors.New("the Compose file says how nodes run; move the role's settings there"))
 	}
 	if !s.Compose && !r.Settings.anyProgram() {
 		return &Problem{Role: r.Name, Err: ErrNoProgram}
@@ -58,7 +65,7 @@ func (s System) validateSharedProgram() *Problem {
 
 func (s System) validateNodes(r Role) *Problem {
 	if r.Nodes < 0 || r.Nodes > harness.MaxNodes {
-		return &Problem{r.Name, s.Dialect.Names.Nodes, fmt.Errorf("%d is out of range (want 1 to %d)", r.Nodes, harness.MaxNodes)}
+		return r.problem(s.Dialect.Names.Nodes, fmt.Errorf("%d is out of range (want 1 to %d)", r.Nodes, harness.MaxNodes))
 	}
 	if err := topology.ValidateServing(r.Serves, r.Dependency); err != nil {
 		return &Problem{Role: r.Name, Err: fmt.Errorf("%w; remove one of the two settings", err)}
@@ -93,13 +100,18 @@ func (s System) validatePolicy(r Role) *Problem {
 	)
 }
 
+// problem returns a mistake in one of the role's own settings.
+func (r Role) problem(setting string, err error) *Problem {
+	return &Problem{Role: r.Name, InRole: true, Setting: setting, Err: err}
+}
+
 // problemIn returns nil if err is nil. Unless the setting is the role's own, the problem is the system's.
 func problemIn(r Role, own bool, setting string, err error) *Problem {
 	switch {
 	case err == nil:
 		return nil
 	case own:
-		return &Problem{r.Name, setting, err}
+		return r.problem(setting, err)
 	}
 	return &Problem{Setting: setting, Err: err}
 }
