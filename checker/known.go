@@ -138,7 +138,7 @@ func (r *Result) accountForKnown(run *history.Run, claim policy.Policy) {
 		r.excuseOutage(trial.Unread(run))
 	}
 	for _, k := range known {
-		p := Promise{Name: claims.KnownPrefix + k.Text, Status: Held, Evidence: 1, Unit: "trial"}
+		p := Promise{Name: claims.Known(k.Text), Status: Held, Evidence: 1, Unit: "trial"}
 		if occurred[k.Text] {
 			p = tolerated(p.Name, k.Reason)
 		} else if !identity.Include(identity.Before(run, 0), k.Needs) {

@@ -56,7 +56,7 @@ func TestKnownFindings(t *testing.T) {
 			edit(run)
 		}
 		result := Check(t.Context(), run, Register, Options{})
-		status, unexpected := result.Promises.find(claims.KnownPrefix+c.known).Status, result.Unexpected(run.Manifest.Claim)
+		status, unexpected := result.Promises.find(claims.Known(c.known)).Status, result.Unexpected(run.Manifest.Claim)
 		if result.AsClaimed != c.want || status != c.status || !slices.Equal(unexpected, c.unexpected) {
 			t.Errorf("%s: %s (%s), with %q; the known finding is %s", name, result.AsClaimed, result.Why(), unexpected, status)
 		}

@@ -223,7 +223,7 @@ func (r *Result) flagPromises() {
 		if p.Named && p.Status == NotChecked {
 			r.Caveats = slices.Insert(r.Caveats, 0, counts.Caveat{Text: claims.Unchecked, Feature: p.Name})
 		}
-		if !p.Required && p.Status == Broken && !strings.HasPrefix(p.Name, claims.KnownPrefix) {
+		if !p.Required && p.Status == Broken && !claims.IsKnown(p.Name) {
 			r.Warnings = slices.Insert(r.Warnings, 0, p.Detail)
 		}
 	}

@@ -1,8 +1,6 @@
 package summary
 
 import (
-	"strings"
-
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -18,7 +16,7 @@ func (s *Summary) addPromises(result checker.Result) (warnings []string) {
 	var margins []string
 	for _, p := range result.Promises {
 		switch {
-		case strings.HasPrefix(p.Name, claims.KnownPrefix):
+		case claims.IsKnown(p.Name):
 			s.Known = append(s.Known, KnownRow(p, "this trial"))
 		case p.Name == claims.TrueAnswers:
 			s.Client = p.Detail
@@ -53,7 +51,7 @@ func (s *Summary) NameHeld(promises checker.Promises) {
 
 // KnownRow describes the promise of a known finding. Trials names those in which the promise had its status.
 func KnownRow(p checker.Promise, trials string) Row {
-	finding := strings.TrimPrefix(p.Name, claims.KnownPrefix)
+	finding := claims.KnownKey(p.Name)
 	switch p.Status {
 	case checker.Broken:
 		return Row{Label: "known", Text: finding + " (" + p.Detail + "); seen in " + trials}
@@ -67,7 +65,7 @@ func KnownRow(p checker.Promise, trials string) Row {
 // OnlyKnown explains why trials with known findings pass. It returns "" if none occurred.
 func OnlyKnown(promises checker.Promises) string {
 	seen := xslices.FilterMap(promises, func(p checker.Promise) (string, bool) {
-		return p.Name, p.Status == checker.Broken && strings.HasPrefix(p.Name, claims.KnownPrefix)
+		return p.Name, p.Status == checker.Broken && claims.IsKnown(p.Name)
 	})
 	if len(seen) == 0 {
 		return ""

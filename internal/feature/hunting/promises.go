@@ -2,7 +2,6 @@ package hunting
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
@@ -20,7 +19,7 @@ func (r *Result) addPromises(totals promises.Tally) {
 			worst = *total
 		}
 		switch {
-		case strings.HasPrefix(total.Name, claims.KnownPrefix):
+		case claims.IsKnown(total.Name):
 			if total.Status == checker.Broken || len(r.Unexpected) == 0 { // A failed hunt may have stopped too soon to see it.
 				r.known = append(r.known, summary.KnownRow(total.Promise, plural.Count(total.Trials, "trial")))
 			}

@@ -1,6 +1,8 @@
 // Package claims has the names of the promises that claims make, and of the workloads that they can be about.
 package claims
 
+import "strings"
+
 // The names of the promises that a claim makes without naming them. Stored results have these texts.
 const (
 	Consistent   = "operations show only allowed anomalies"
@@ -22,9 +24,17 @@ const Answers = "every running node answers"
 // TrueAnswers is the name of the client's promise. It is listed only if a run contradicts it.
 const TrueAnswers = "only running nodes answer"
 
-// KnownPrefix and the key of a known finding are the name of a promise that is never required. It is broken if the
+// Known returns the name of the promise for the key of a known finding. That is never required. It is broken if the
 // finding occurred, and held if the run had the events that the finding needs.
-const KnownPrefix = "known finding: "
+func Known(key string) string { return knownPrefix + key }
+
+const knownPrefix = "known finding: "
+
+// IsKnown reports whether the name of a promise is a result of [Known]. A stored result has no other sign of that.
+func IsKnown(name string) bool { return strings.HasPrefix(name, knownPrefix) }
+
+// KnownKey is the inverse of [Known].
+func KnownKey(name string) string { return strings.TrimPrefix(name, knownPrefix) }
 
 // StartsAtOnce is the name of a promise that is never required, and is listed only if a run breaks it.
 const StartsAtOnce = "the cluster starts without restarts"

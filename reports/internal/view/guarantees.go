@@ -42,7 +42,7 @@ func promiseRows(e Cleaned) (rows [][]string) {
 	for _, p := range e.Result.Promises {
 		status := string(p.Status)
 		switch {
-		case strings.HasPrefix(p.Name, claims.KnownPrefix):
+		case claims.IsKnown(p.Name):
 			status = map[checker.PromiseStatus]string{checker.Broken: "occurred", checker.Held: "did not occur", checker.NotChecked: "not tried"}[p.Status]
 		case p.Status == checker.Broken && p.Required:
 			status = "BROKEN"
