@@ -17,7 +17,7 @@ const maxNodes = 5
 
 // Noun returns the ordinary words for the kind of fault, such as "power loss".
 func (f Incident) Noun() string {
-	if f.Shape == marks.StalledGoroutine && f.Moment != nil {
+	if f.stallsGoroutine() {
 		return "goroutine stall"
 	}
 	if rowof.Family(f.Of()).LosesReply {
@@ -30,6 +30,8 @@ func (f Incident) Noun() string {
 	}
 	return cmp.Or(family.Named(f.Family).Noun, f.Family, "fault")
 }
+
+func (f Incident) stallsGoroutine() bool { return f.Shape == marks.StalledGoroutine && f.Moment != nil }
 
 // String returns a text such as "partition of n2 from 0.600 s to 1.700 s".
 func (f Incident) String() string {
@@ -65,7 +67,7 @@ func (f Incident) place() string {
 		return ""
 	case f.OnlyClients():
 		return "between the clients and " + nodes
-	case row.Cuts || row.Away && !row.Exits && f.Noun() != "goroutine stall":
+	case row.Cuts, row.Away && !row.Exits && !f.stallsGoroutine():
 		return "of " + nodes
 	}
 	return "on " + nodes
