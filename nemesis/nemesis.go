@@ -227,7 +227,7 @@ func (s Schedule) Name() string {
 		words = append(words, faulttext.Liveness)
 	}
 	if s.cases.Hold > 0 {
-		words = append(words, faulttext.Cases(s.cases))
+		words = append(words, s.cases.String())
 	}
 	return faulttext.Join(words...)
 }

@@ -14,7 +14,10 @@ func (s Schedule) Requested() requested.Faults {
 		return slices.ContainsFunc(s.picks, func(p pick) bool { return p.word == f.Name })
 	}
 	r := requested.Faults{Name: s.Name(), Cases: s.cases, Timed: s.cases.Hold > 0}
-	r.Limits, r.OnlyLimits = s.limits.Limits, s.limits.only
+	r.Limits = s.limits.Words()
+	r.Without = s.limits.Without
+	r.MaxSkew = s.limits.MaxSkew
+	r.OnlyLimits = s.limits.only
 	r.All = !slices.ContainsFunc(builtin, func(f *Family) bool { return !f.ByName && !has(f) && !slices.Contains(r.Without, f.Name) })
 	for _, p := range s.picks {
 		name, o := p.family.Name, p.options

@@ -51,7 +51,7 @@ func (p plan) clockTrial(t harness.Trial, m measurement, counts bool) spec.Trial
 	const leastOperations = 200
 	hold := max(clockHold, roundUp(time.Duration(leastOperations/cmp.Or(max(trial.Rate, 0), DefaultRate)*float64(time.Second))))
 	timing := cases.Timing{Hold: hold, Rest: step, Count: 1}
-	trial.Nemesis = faulttext.Join(clockFault.String(), faulttext.Cases(timing))
+	trial.Nemesis = faulttext.Join(clockFault.String(), timing.String())
 	trial.Interval, trial.Duration = nemesis.DefaultInterval, hold
 	trial.Warmup, trial.Recovery = m.Run.Manifest.Quiet, cmp.Or(t.Recovery, shortWarmup)
 	if !counts && t.Timeouts.Settle == 0 && !m.Run.Manifest.Virtual {

@@ -58,7 +58,7 @@ func withCases(t harness.Trial, timing cases.Timing) (nemesis.Schedule, bool) {
 	if !ok || repeatsEarlierRun(t) {
 		return schedule, false
 	}
-	timed, _ := schedule.Reschedule(faulttext.Join(schedule.Name(), faulttext.Cases(timing)), 0) // It fails if there are no faults, or cases already.
+	timed, _ := schedule.Reschedule(faulttext.Join(schedule.Name(), timing.String()), 0) // It fails if there are no faults, or cases already.
 	schedule, ok = timed.(nemesis.Schedule)
 	return schedule, ok
 }

@@ -5,15 +5,33 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/rashomon-io/rashomon/internal/record/cases"
 )
 
 // CasesWord begins the word that has the timing of a comparison's cases.
 const CasesWord = "cases"
 
-// Cases returns the word that [ParseCases] reads, such as "cases:for=4s:rest=2s".
-func Cases(t cases.Timing) string {
+// MaxCases is the largest Count of a [Timing].
+const MaxCases = 10_000
+
+// A Timing says how a schedule plays its cases. The zero value means that it has none.
+type Timing struct {
+	// Hold is the length of a case's fault, and Rest the time without faults after it.
+	Hold, Rest time.Duration
+	// Search is the time before each case in which nodes may be isolated to find an unnamed leader.
+	Search time.Duration
+	// Count is the number of cases, which repeat if necessary. Zero means each case once.
+	Count int
+	// Turns adds cases until every node has been hit, for a system whose leader cannot be found.
+	Turns bool
+	// Unaimed keeps the ordinary faults from aiming at the leader, because another system's leader is unknown.
+	Unaimed bool
+	// Measure makes Hold and Rest limits: a fault ends at the failover, and a rest when the system has recovered.
+	// Events of the type history.Waited record both times. No ordinary faults follow.
+	Measure bool
+}
+
+// String returns the word that [ParseCases] reads, such as "cases:for=4s:rest=2s".
+func (t Timing) String() string {
 	text := fmt.Sprintf("%s:for=%v:rest=%v", CasesWord, t.Hold, t.Rest)
 	if t.Search > 0 {
 		text += fmt.Sprintf(":search=%v", t.Search)
@@ -37,8 +55,8 @@ func Cases(t cases.Timing) string {
 func IsCases(word string) bool { return word == CasesWord || strings.HasPrefix(word, CasesWord+":") }
 
 // ParseCases reads the timing of cases.
-func ParseCases(word string) (cases.Timing, error) {
-	var t cases.Timing
+func ParseCases(word string) (Timing, error) {
+	var t Timing
 	lengths := map[string]*time.Duration{"for": &t.Hold, "rest": &t.Rest, "search": &t.Search}
 	seen := map[string]bool{}
 	for _, option := range strings.Split(word, ":")[1:] {
@@ -54,8 +72,8 @@ func ParseCases(word string) (cases.Timing, error) {
 			t.Measure = true
 		case key == "count":
 			count, err := strconv.Atoi(value)
-			if err != nil || count < 1 || count > cases.MaxCount {
-				return t, fmt.Errorf("%q: count= needs a number from 1 to %d", word, cases.MaxCount)
+			if err != nil || count < 1 || count > MaxCases {
+				return t, fmt.Errorf("%q: count= needs a number from 1 to %d", word, MaxCases)
 			}
 			t.Count = count
 		case lengths[key] != nil:

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/rashomon-io/rashomon/internal/record/cases"
 )
 
 var known = []Family{
@@ -93,11 +91,11 @@ func TestListsSurviveARoundTrip(t *testing.T) {
 		g := generator{rand.New(rand.NewPCG(seed, 0))}
 		faults := []Fault{g.fault(), g.fault(), g.fault()}
 		limits := Limits{Without: []string{g.oneOf("partition", "bitflip")}, MaxSkew: g.duration()}
-		timing := cases.Timing{
-			Hold: g.duration(), Rest: g.duration(), Search: g.duration() / 2, Count: g.IntN(cases.MaxCount + 1),
+		timing := Timing{
+			Hold: g.duration(), Rest: g.duration(), Search: g.duration() / 2, Count: g.IntN(MaxCases + 1),
 			Turns: g.either(), Unaimed: g.either(), Measure: g.either(),
 		}
-		words := append(limits.Words(), Overlap, Cases(timing))
+		words := append(limits.Words(), Overlap, timing.String())
 		for _, f := range faults {
 			words = append(words, f.String())
 		}
@@ -120,7 +118,7 @@ func TestListsSurviveARoundTrip(t *testing.T) {
 		if !reflect.DeepEqual(gotLimits, limits) {
 			t.Fatalf("seed %d: %+v became %+v", seed, limits, gotLimits)
 		}
-		if got, err := ParseCases(Cases(timing)); err != nil || got != timing {
+		if got, err := ParseCases(timing.String()); err != nil || got != timing {
 			t.Fatalf("seed %d: %+v became %+v: %v", seed, timing, got, err)
 		}
 	}

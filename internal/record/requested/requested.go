@@ -3,6 +3,7 @@ package requested
 
 import (
 	"slices"
+	"time"
 
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
@@ -18,7 +19,9 @@ type Faults struct {
 	Words []Word
 	// All means that the words include those that "all" stands for.
 	All bool
-	faulttext.Limits
+	// Limits are the words that rule something out. Without has the families among that, and MaxSkew the limit on clock errors.
+	Limits, Without []string
+	MaxSkew         time.Duration
 	// OnlyLimits means that no fault was named.
 	OnlyLimits bool
 	// Timed means that some faults have a timing or a trigger of their own.
