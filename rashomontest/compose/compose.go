@@ -22,7 +22,7 @@ import (
 
 // File returns the nodes n1, n2 and so on, each given as SERVICE or SERVICE:CLIENT_PORT. The file's other services run
 // beside them without faults. A relative path starts in the test's package. The entries of System.Ports may have the
-// form NAME:NUMBER. A node whose role does not serve, such as a worker, needs no port.
+// form NAME:NUMBER. A worker, whose role neither serves nor is a dependency, needs no port.
 func File(path string, nodes ...string) rashomontest.Compose {
 	return func(ports []string) (services cluster.Services, _ func(cluster.Place) cluster.Program, notes []string, err error) {
 		if len(nodes) == 0 {

@@ -3,6 +3,7 @@ package description
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
@@ -14,7 +15,8 @@ func (s System) ServesAt(index, nodes int) bool {
 }
 
 // RequirePorts completes the services of a Compose file that was read without [System.ServesAt]. A node that serves must have all
-// ports. Any other node keeps those that it has, including the one that its image may expose.
+// ports. Any other node keeps those that it has, including the one that its image may expose. A dependency that is
+// ready when it listens must have that one.
 func (s System) RequirePorts(services cluster.Services) (cluster.Services, *Problem) {
 	services.Hosts = maps.Clone(services.Hosts)
 	nodes := cluster.Names(len(services.Names))
@@ -25,7 +27,7 @@ func (s System) RequirePorts(services cluster.Services) (cluster.Services, *Prob
 				return services, problem
 			}
 		} else if host.Ports != nil {
-			host.Ports = optionalPorts(host.Ports)
+			host.Ports = optionalPorts(host.Ports, s.mustListen(node, len(nodes)))
 			services.Hosts[node] = host
 		}
 	}
@@ -42,11 +44,17 @@ func (s System) requireExtraPorts(service string, host cluster.Host) *Problem {
 	return nil
 }
 
+// mustListen reports whether a node is a dependency whose readiness is that it listens.
+func (s System) mustListen(node cluster.Node, nodes int) bool {
+	name := s.Topology(nodes).Roles[node]
+	return slices.ContainsFunc(s.Roles, func(r Role) bool { return r.Name == name && r.Dependency && r.Ready == nil })
+}
+
 // optionalPorts returns the ports of a node that does not serve.
-func optionalPorts(ports map[string]int) map[string]int {
+func optionalPorts(ports map[string]int, mustListen bool) map[string]int {
 	kept := map[string]int{}
 	for name, number := range ports {
-		if number == cluster.ExposedPort {
+		if number == cluster.ExposedPort && !mustListen {
 			kept[name] = worldrules.ExposedPortIfAny
 		} else if number != 0 {
 			kept[name] = number

@@ -87,5 +87,5 @@ func onlyPort(service string, exposed []int) (int, error) {
 		found = fmt.Sprint("the ports ", exposed)
 	}
 	return 0, fmt.Errorf("service %s lists no port, and its image exposes %s; name the client port among the nodes, as in \"%[1]s:PORT\", "+
-		"or give the service a role that does not serve", service, found)
+		"or, if it is a worker, give it a role that does not serve", service, found)
 }

@@ -154,6 +154,14 @@ var features = map[string]struct {
 		},
 		show: ports, want: "80 map[admin:81] map[]", wantInGo: fmt.Sprintf("80 map[admin:81] map[:%d]", worldrules.ExposedPortIfAny),
 	},
+	"in Go, a dependency needs its image's port": {
+		keys: `compose: workers.yaml, nodes: [api, worker], roles: [{name: api, count: 1}, {name: db, dependency: true}]`,
+		system: system{
+			Compose: compose.File("workers.yaml", "api", "worker"),
+			Roles:   roles{{Name: "api", Nodes: 1}, {Name: "db", Dependency: true}},
+		},
+		show: ports, want: "80 map[] map[]", wantInGo: fmt.Sprintf("80 map[] map[:%d]", cluster.ExposedPort),
+	},
 	"a server needs its image's port": {
 		keys: `compose: workers.yaml, nodes: [api, worker]`, system: system{Compose: compose.File("workers.yaml", "api", "worker")},
 		show: ports, want: fmt.Sprintf("80 map[] map[:%d]", cluster.ExposedPort),
