@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
@@ -71,7 +72,7 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 
 // addWord adds a limit, a fault, or the timing of the cases. A custom family may have the same name as that.
 func (s *Schedule) addWord(word string, known []*Family) error {
-	if isLimit, err := s.limits.Add(word, xslices.Map(known, (*Family).syntax)); isLimit {
+	if isLimit, err := s.limits.Add(word, syntaxOf(known)); isLimit {
 		return err
 	}
 	p, err := parseWord(word, known)
@@ -113,13 +114,25 @@ func (f *Family) syntax() faulttext.Family {
 	}
 }
 
+// builtinSyntax is built once, because programs call the constructors of schedules while they are
+// initialized, and every trial starts a process.
+var builtinSyntax = sync.OnceValue(func() []faulttext.Family { return xslices.Map(builtin, (*Family).syntax) })
+
+// syntaxOf returns the syntax of each of the families. The caller must not change it.
+func syntaxOf(known []*Family) []faulttext.Family {
+	if slices.Equal(known, builtin) {
+		return builtinSyntax()
+	}
+	return xslices.Map(known, (*Family).syntax)
+}
+
 func (f *Family) modeNames() []string {
 	return xslices.FilterMap(f.Modes, func(m Mode) (string, bool) { return m.Name, m.Name != "" })
 }
 
 // parseWord reads a fault, and checks that its parts suit its family and each other.
 func parseWord(text string, known []*Family) (pick, error) {
-	word, err := faulttext.ParseFault(text, xslices.Map(known, (*Family).syntax))
+	word, err := faulttext.ParseFault(text, syntaxOf(known))
 	if err != nil {
 		return pick{}, err
 	}

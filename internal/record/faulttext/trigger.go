@@ -73,6 +73,9 @@ var (
 
 // cutTrigger removes the trigger from a word, if it has one. The quotes around a pattern are optional.
 func cutTrigger(word string) (fault string, t Trigger, err error) {
+	if !strings.Contains(word, "@") {
+		return word, Trigger{}, nil
+	}
 	if parts := atSite.FindStringSubmatch(word); parts != nil {
 		t, err = SiteTrigger(parts[2], strings.TrimSpace(parts[3]))
 		return parts[1], t, err
