@@ -127,6 +127,11 @@ func (f *manifestFile) finish(recorded *history.Run, measured *measurements) err
 		f.current.Version = fileversion.SupervisedTrial
 		recorded.Manifest.Version = fileversion.SupervisedTrial
 	}
+	if slices.ContainsFunc(recorded.Events, needsVersion4) {
+		hasNewEvents = true
+		f.current.Version = fileversion.EpisodesTrial
+		recorded.Manifest.Version = fileversion.EpisodesTrial
+	}
 	if measured.expensive { // The rate may have been lowered after the last update.
 		f.current.RatePerSecond = measured.rate
 		f.current.Derived.Expensive = true
@@ -141,4 +146,9 @@ func (f *manifestFile) finish(recorded *history.Run, measured *measurements) err
 		return nil
 	}
 	return f.write()
+}
+
+// needsVersion4 reports whether release 0.7.0 would misread the event. It would replay a held write on any port.
+func needsVersion4(e history.Event) bool {
+	return e.Write != nil && e.Port != ""
 }

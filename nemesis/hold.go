@@ -59,7 +59,12 @@ func (p *player) hold(ctx context.Context, f fault) {
 	p.steps = slices.DeleteFunc(p.steps, func(s step) bool { return s.heal && s.fault.number == f.number })
 	began, set := make(chan sites.HeldWrite, 1), time.Now()
 	wait := min(max(f.end-f.begin, f.write.Waited+minWriteWait), p.stage.Duration-p.now())
-	f.release = holder.Hold(sites.Hold{Links: f.hit.Links, Quiet: f.Quiet, Skip: f.write.Skipped, Cut: f.cutsAtOnce(), Reply: f.family.row().LosesReply, Began: began})
+	wanted := sites.Hold{Links: f.hit.Links, Port: f.Port, Quiet: f.Quiet, Skip: f.write.Skipped, Cut: f.cutsAtOnce(), Began: began}
+	if f.family.row().LosesReply {
+		wanted.Reply = true
+		wanted.Preferred = f.hit.inbound()
+	}
+	f.release = holder.Hold(wanted)
 	p.inForce[f.number], p.busy[f.number] = f, false
 	go func() {
 		var write sites.HeldWrite

@@ -139,3 +139,25 @@ func TestOnlyTheSimulationHolds(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestHoldsTakeAPort(t *testing.T) {
+	for _, word := range []string{"lostreply:port=peer", "latency:stall:port=peer", "loss:cut:port=peer"} {
+		h := playHolds(t, Script{{Fault: parse(t, word, 0), At: time.Second}}, time.Millisecond)
+		replay, err := Replay(h.events)
+		if err != nil {
+			t.Fatal(err)
+		}
+		again := playHolds(t, replay, time.Millisecond)
+		if h.holds[0].Port != "peer" || again.holds[0].Port != "peer" {
+			t.Errorf("%s sets %+v, and its replay %+v", word, h.holds, again.holds)
+		}
+	}
+}
+
+func TestLostReplyToAFollower(t *testing.T) {
+	h := playHolds(t, Script{{Fault: parse(t, "lostreply:follower", 0), At: time.Second}}, time.Millisecond)
+	links := h.holds[0].Links
+	if len(links) != 2 || links[0].To != links[1].To || links[0].To == "n1" {
+		t.Errorf("the hold is on %v, want the links to one follower", links)
+	}
+}

@@ -64,15 +64,20 @@ type portLink struct {
 // but for the one of that number. It touches only those for which that changes.
 func (p *player) setLinks(ctx context.Context, links []cluster.Link, without int) error {
 	ports := []string{""}
-	for _, f := range p.others(0) {
+	for _, f := range withoutHolds(p.others(0)) {
 		ports = append(ports, f.Port)
 	}
 	for _, port := range xslices.Distinct(ports) {
-		if err := p.applyConditions(ctx, links, port, wantedConditions(p.others(without), port)); err != nil {
+		if err := p.applyConditions(ctx, links, port, wantedConditions(withoutHolds(p.others(without)), port)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// withoutHolds leaves out the faults of one connection. They change no link, so their healing would not clear their port.
+func withoutHolds(faults []fault) []fault {
+	return xslices.Filter(faults, func(f fault) bool { return !f.holds })
 }
 
 // wantedConditions returns what the faults do to a port of each link. A port has a condition only if it has a fault of its own.
@@ -124,10 +129,7 @@ func setCondition(ctx context.Context, c cluster.Cluster, links []cluster.Link, 
 	if !ok {
 		return fmt.Errorf("this world cannot limit a fault to one port: %w", errors.ErrUnsupported)
 	}
-	if port == portlinks.Main {
-		port = ""
-	}
-	return setter.SetPortLinks(ctx, links, port, condition)
+	return setter.SetPortLinks(ctx, links, portlinks.InSpec(port), condition)
 }
 
 // clearPorts removes the conditions of single ports that healing has left.

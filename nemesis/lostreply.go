@@ -1,7 +1,10 @@
 package nemesis
 
 import (
+	"slices"
+
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
@@ -16,6 +19,7 @@ var lostReply = implement(family.LostReply, Family{
 	action: "discard a reply to",
 	Shapes: []Shape{
 		{Name: "one", Doc: "one random node", AtLeast: 2, Choose: deaf},
+		{Name: "follower", Doc: "one follower; only if named", Follower: true, byName: true, AtLeast: 2, Choose: deaf},
 		{Name: "leader", Doc: "the leader", Leader: true, byName: true, AtLeast: 2, Choose: deaf},
 		{Name: "clients-all", Doc: "a client", clients: true, AtLeast: 1, Choose: answersOfAll},
 		{Name: "clients-leader", Doc: "a client of the leader", Leader: true, clients: true, AtLeast: 1, Choose: answersOfFirst},
@@ -27,3 +31,8 @@ var lostReply = implement(family.LostReply, Family{
 })
 
 func answersOfAll(order []cluster.Node) Victims { return Victims{order, from(order, clients)} }
+
+// inbound returns those of the links that lead to the nodes.
+func (v Victims) inbound() []cluster.Link {
+	return xslices.Filter(v.Links, func(link cluster.Link) bool { return slices.Contains(v.Nodes, link.To) })
+}

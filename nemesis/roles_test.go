@@ -82,7 +82,7 @@ func TestSelectorErrors(t *testing.T) {
 		"kill:n1:role=db":            "role= does not apply",
 		"kill:role=a:role=b":         "given twice",
 		"partition:to=":              "needs a name",
-		"lostreply:port=peer":        "single connection",
+		"lostreply:clients:port=a":   "only to links between nodes",
 		"lostreply:quiet=1s":         "does not apply to lostreply",
 		"rooms:n1/n2:to=db":          "to= does not apply",
 		"members:shrink:role=router": "role= does not apply",

@@ -94,8 +94,6 @@ func (p *pick) selectVictims(s selector) error {
 	case s.To+s.Port == "":
 	case p.family.On != history.OnLinks || p.clients:
 		return errors.New("to= and port= apply only to links between nodes")
-	case s.Port != "" && p.holds:
-		return errors.New("port= does not apply to faults of a single connection")
 	case s.To != "" && (p.parts.Rooms != "" || p.shapes[0].writer):
 		return errors.New("to= does not apply to rooms or to the writer")
 	}

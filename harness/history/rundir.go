@@ -87,9 +87,9 @@ func safeName(name string) string {
 	return text
 }
 
-// WriteManifest writes trial.json, in the present Version. A run with supervised exits keeps its version 3.
+// WriteManifest writes trial.json, in the present Version. A run that needs a later version keeps that.
 func WriteManifest(dir string, m Manifest) error {
-	if m.Version != fileversion.SupervisedTrial {
+	if m.Version != fileversion.SupervisedTrial && m.Version != fileversion.EpisodesTrial {
 		m.Version = Version
 	}
 	return WriteJSON(filepath.Join(dir, TrialFile), m)
@@ -134,8 +134,8 @@ func ReadManifest(dir string) (m Manifest, err error) {
 		return m, err
 	}
 	err = readFile(dir, TrialFile, func(r *os.File) error { return describeJSONError(json.NewDecoder(r).Decode(&m)) })
-	if err == nil && (m.Version < 1 || m.Version > fileversion.SupervisedTrial) {
-		err = fmt.Errorf("%s has format version %d; this build reads versions 1 to %d", dir, m.Version, fileversion.SupervisedTrial)
+	if err == nil && (m.Version < 1 || m.Version > fileversion.EpisodesTrial) {
+		err = fmt.Errorf("%s has format version %d; this build reads versions 1 to %d", dir, m.Version, fileversion.EpisodesTrial)
 	}
 	return m, err
 }

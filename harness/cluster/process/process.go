@@ -286,7 +286,9 @@ func (l *loopback) SetPortLinks(_ context.Context, links []cluster.Link, port st
 }
 
 // Hold implements sites.Holder.
-func (l *loopback) Hold(h sites.Hold) (release func()) { return proxy.HoldReply(l.network, h) }
+func (l *loopback) Hold(h sites.Hold) (release func()) {
+	return proxy.HoldReply(l.network, h.Resolve(l.listens))
+}
 
 func (l *loopback) Close() error {
 	l.closing.Do(func() { l.closeErr = l.close() })

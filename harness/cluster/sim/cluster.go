@@ -22,7 +22,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/calendar"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
@@ -293,15 +292,18 @@ func (s *simulation) SetLinks(_ context.Context, links []cluster.Link, condition
 
 // SetPortLinks implements portlinks.Setter.
 func (s *simulation) SetPortLinks(_ context.Context, links []cluster.Link, port string, condition cluster.Condition) error {
-	index := slices.Index(s.spec.Ports, port) + 1
 	return s.network.change(links, condition, func(way cluster.Link, l *link) {
-		l.setPort(xslices.Map([]cluster.Node{way.From, way.To}, func(name cluster.Node) addr {
-			if s.usesRun {
-				return addr(address(name, index))
-			}
-			return addr(fmt.Sprint(name, ":", s.nodes[name].ports[index]))
-		}), condition)
+		l.setPort([]addr{addr(s.listens(way.From, port)), addr(s.listens(way.To, port))}, condition)
 	})
+}
+
+// listens returns the address of a node's port, as connections know it. The main port has no name.
+func (s *simulation) listens(name cluster.Node, port string) string {
+	index := slices.Index(s.spec.Ports, port) + 1
+	if s.usesRun {
+		return address(name, index)
+	}
+	return fmt.Sprint(name, ":", s.nodes[name].ports[index])
 }
 
 func (s *simulation) SetClock(_ context.Context, name cluster.Node, clock cluster.Clock) error {

@@ -3,12 +3,13 @@ package sim
 import (
 	"syscall"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/holds"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // Hold implements sites.Holder.
 func (s *simulation) Hold(wanted sites.Hold) (release func()) {
-	remove := s.network.holds.Add(wanted, s.network.links)
+	remove := s.network.holds.Add(wanted.Resolve(s.listens), s.network.links)
 	return func() {
 		c := remove()
 		switch {
@@ -23,7 +24,7 @@ func (s *simulation) Hold(wanted sites.Hold) (release func()) {
 
 // counts reports whether the write that is about to be sent counts for a hold. The caller holds mu.
 func (c *conn) counts(h sites.Hold) bool {
-	return (c.accepted || !h.Reply) && now()-c.wrote >= int64(h.Quiet)
+	return now()-c.wrote >= int64(h.Quiet)
 }
 
 // beginWrite applies the holds to a write that is about to be sent, and reports whether it is lost. The caller holds mu.
@@ -33,7 +34,8 @@ func (c *conn) beginWrite(text []byte) (lost bool) {
 	}
 	var h *sites.Hold
 	if !c.stalled && c.other.over == nil && !c.other.forgotten() {
-		h = c.network.holds.Match(c.out.link, c, len(text), c.counts)
+		write := holds.Write{Size: len(text), Server: string(c.out.server), Reply: c.accepted}
+		h = c.network.holds.Match(c.out.link, c, write, c.counts)
 	}
 	c.wrote = now()
 	if h == nil {

@@ -1,6 +1,7 @@
 package roletest
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,8 +14,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/nemesis"
 )
 
 func shortTrial(t *testing.T, world cluster.World, s service, faults string) harness.Trial {
@@ -51,6 +54,75 @@ func TestLostReplyRepeatsAnUpdate(t *testing.T) {
 			t.Errorf("%d replies count as lost, but %d calls failed", lost, unanswered)
 		}
 	})
+}
+
+// lostLinks returns the links on which replies were lost.
+func lostLinks(recorded *history.Run) []string {
+	links := xslices.FlatMap(injected(recorded), func(e history.Event) []string { return e.Links })
+	return xslices.Distinct(slices.Sorted(slices.Values(links)))
+}
+
+// The servers poll the store's main port, where a lost reply does no harm, and retry their updates on its other one.
+func TestLostReplyOnOnePort(t *testing.T) {
+	inEachWorld(t, func(t *testing.T, world cluster.World) {
+		if world.Name() == docker.World().Name() {
+			testtier.Nightly(t, "repeats the trials of netns, which has the same agent")
+		}
+		const system = retry + " " + polls
+		for port, want := range map[string]checker.Conformance{"main": checker.AsClaimed, storePort: checker.NotAsClaimed} {
+			trial := shortTrial(t, world, system, "lostreply:reset:every=100ms:port="+port)
+			recorded, _ := run(t, trial, want)
+			if stored, err := history.ReadManifest(recorded.Dir); err != nil || stored.Version != fileversion.EpisodesTrial {
+				t.Errorf("the run has version %d (%v)", stored.Version, err)
+			}
+			replay, err := nemesis.Replay(recorded.Events)
+			if err != nil {
+				t.Fatal(err)
+			}
+			trial.Nemesis = replay
+			trial.Dir = t.TempDir()
+			run(t, trial, want)
+		}
+	})
+}
+
+func TestLostReplyPrefersRepliesToTheNamedNode(t *testing.T) {
+	inEachWorld(t, func(t *testing.T, world cluster.World) {
+		if world.Name() == docker.World().Name() {
+			testtier.Nightly(t, "repeats the trials of netns, which has the same agent")
+		}
+		// The store answers the polls of every server, and calls nobody. N2 polls it, and answers the polls of n3.
+		for victim, want := range map[string]string{"n2": "n1>n2", "n1": "n1>n[234]"} {
+			recorded, _ := run(t, shortTrial(t, world, polls, "lostreply:"+victim+":reset:every=100ms"), checker.AsClaimed)
+			links := lostLinks(recorded)
+			unwanted := func(link string) bool { return !regexp.MustCompile(want).MatchString(link) }
+			if len(links) == 0 || slices.ContainsFunc(links, unwanted) {
+				t.Errorf("lostreply:%s lost replies on %q, want %s", victim, links, want)
+			}
+		}
+	})
+}
+
+// A partition that begins and ends around a lost reply must not stay on that one's port.
+func TestLostReplyLeavesItsPortWhole(t *testing.T) {
+	trial := shortTrial(t, sim.World(), "", "none")
+	step := func(text string, at, length time.Duration) nemesis.Step {
+		fault, err := nemesis.Parse(text, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return nemesis.Step{Fault: fault.(nemesis.Schedule), At: at * time.Millisecond, For: length * time.Millisecond}
+	}
+	trial.Nemesis = nemesis.Script{step("lostreply:n2:hang:writes=1:port=store", 0, 800), step("partition:n2:reset", 500, 1000)}
+	recorded, _ := run(t, trial, checker.AsClaimed)
+	if len(injected(recorded)) != 2 {
+		t.Fatalf("injected %v, want both faults", injected(recorded))
+	}
+	for o := range recorded.History.Each() {
+		if o.Invoke > recorded.Healed()+time.Second && o.Outcome != history.OK {
+			t.Fatalf("%v failed after the faults", o)
+		}
+	}
 }
 
 func TestLostReplyToAClient(t *testing.T) {

@@ -41,6 +41,7 @@ type service string
 // The options of a service.
 const (
 	retry      = "retry"      // servers send a request again if its connection breaks
+	polls      = "polls"      // each server keeps asking the main port of the store, and that of the server before it
 	volatile   = "volatile"   // the store keeps the counter only in memory
 	crashes    = "crashes"    // the store exits after some requests
 	standby    = "standby"    // only the server that has a lease from the store answers
@@ -58,7 +59,7 @@ const (
 )
 
 const (
-	storePort = "store" // besides its main port, which nobody uses
+	storePort = "store" // besides its main port, which only polls use
 	lease     = 300 * time.Millisecond
 )
 
@@ -146,6 +147,11 @@ func (s service) runStore(ctx context.Context, e cluster.Env) error {
 	var mu sync.Mutex
 	var holder string
 	var renewed time.Time
+	if s.has(polls) {
+		defer concurrently.Start(ctx, func(ctx context.Context) {
+			_ = serve(ctx, e, e.Place.Listen, func(string) string { return "pong" }) // Without it, no reply is lost there.
+		})()
+	}
 	err = serve(ctx, e, e.Place.Ports[storePort].Listen, func(request string) string {
 		mu.Lock()
 		defer mu.Unlock()
@@ -184,6 +190,9 @@ func (s service) runServer(ctx context.Context, e cluster.Env, called func(error
 	assertions := assert.New(e.Log)
 	assertions.Always(!s.has(mistaken), "the server is configured")
 	var highest atomic.Int64
+	if s.has(polls) {
+		defer concurrently.Start(ctx, func(ctx context.Context) { poll(ctx, e) })()
+	}
 	return serve(ctx, e, e.Place.Listen, func(delta string) string {
 		if delta == "ping" {
 			return "pong"
@@ -211,6 +220,16 @@ func (s service) runServer(ctx context.Context, e cluster.Env, called func(error
 		}
 		return "error"
 	})
+}
+
+func poll(ctx context.Context, e cluster.Env) {
+	nodes := cluster.Names(len(e.Place.Peers))
+	before := nodes[slices.Index(nodes, e.Place.Node)-1]
+	for concurrently.Sleep(ctx, 20*time.Millisecond) {
+		for _, node := range []cluster.Node{"n1", before} {
+			_, _ = ask(ctx, e.Network.Dial, e.Place.Peers[node], "ping") // The next poll makes up for a failed one.
+		}
+	}
 }
 
 type client struct {

@@ -19,13 +19,15 @@ const (
 	Run = 2 // trial.json, history.jsonl, nemesis.jsonl and replica logs
 	// SupervisedTrial is that of trial.json if release 0.6.0 would misread the run; docs/reference/formats.md lists the cases.
 	SupervisedTrial = 3
-	Result          = 1
-	Comparison      = 1
-	Textbook        = 1
-	Probes          = 1
-	Coverage        = 1
-	Sites           = 1
-	Seed            = 1 // the seed.json of a failure that hunt.Check saved
+	// EpisodesTrial is that of trial.json if the run has episodes, whose events release 0.7.0 does not know.
+	EpisodesTrial = 4
+	Result        = 1
+	Comparison    = 1
+	Textbook      = 1
+	Probes        = 1
+	Coverage      = 1
+	Sites         = 1
+	Seed          = 1 // the seed.json of a failure that hunt.Check saved
 
 	Trace       = 1
 	Explanation = 1
@@ -36,7 +38,7 @@ const (
 
 // newest maps the name of each versioned JSON file to its current version.
 var newest = map[string]int{
-	"trial.json": SupervisedTrial, "result.json": Result, "comparison.json": Comparison, "textbook.json": Textbook,
+	"trial.json": EpisodesTrial, "result.json": Result, "comparison.json": Comparison, "textbook.json": Textbook,
 	"probes.json": Probes, "seed.json": Seed, "trace.json": Trace, "explanation.json": Explanation, "neighbours.json": Neighbours,
 	"cause.json": Cause,
 }

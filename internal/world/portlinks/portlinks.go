@@ -11,6 +11,14 @@ import (
 // Main is the name that schedules use for the main port, which has no name in a cluster.Spec.
 const Main = "main"
 
+// InSpec returns the name that a cluster.Spec has for a port that a schedule names.
+func InSpec(port string) string {
+	if port == Main {
+		return ""
+	}
+	return port
+}
+
 // A Setter is a cluster whose links can have a separate condition for each port.
 type Setter interface {
 	// SetPortLinks is like SetLinks for the connections that either end of a link has opened to the other's port.

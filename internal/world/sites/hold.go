@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/world/portlinks"
 )
 
 // HoldFault is what a world must support for holds of any write.
@@ -30,8 +31,36 @@ type Hold struct {
 	// Reply counts only the writes of the end that accepted the connection. Such a write is never delivered: if it is
 	// stalled, the release resets its connection.
 	Reply bool
+	// Preferred are some of the Links. If a reply has crossed one of them [Recently], only they count.
+	Preferred []cluster.Link
+	// Port limits the hold to the connections to that port, as a schedule names it. Empty means all.
+	Port string
+	// Servers has the address at which each node listens on Port. The world sets it by [Hold.Resolve].
+	Servers map[cluster.Node]string
 	// Began receives the write. It must have room for it.
 	Began chan<- HeldWrite
+}
+
+// Recently is how long a node counts as a caller after a reply. One that has called only during an election soon does not.
+const Recently = 2 * time.Second
+
+// Resolve returns the hold with its Servers. Listens returns the address of a node's port; the main one has no name.
+func (h Hold) Resolve(listens func(node cluster.Node, port string) string) Hold {
+	if h.Port == "" {
+		return h
+	}
+	port := portlinks.InSpec(h.Port)
+	h.Servers = map[cluster.Node]string{}
+	for _, link := range h.Links {
+		h.Servers[link.From] = listens(link.From, port)
+		h.Servers[link.To] = listens(link.To, port)
+	}
+	return h
+}
+
+// Covers reports whether the hold applies to a connection on the link that was opened to the server's address.
+func (h Hold) Covers(link cluster.Link, server string) bool {
+	return h.Port == "" || server == h.Servers[link.From] || server == h.Servers[link.To]
 }
 
 // A HeldWrite is the write at which a [Hold] began.
@@ -44,7 +73,7 @@ type HeldWrite struct {
 }
 
 // A Holder is a cluster that can stall or cut single connections. Unless its world supports [HoldFault], it holds only
-// replies, on links to one node, and ignores Quiet.
+// replies, and ignores Quiet. It may choose one of the nodes that the links lead to.
 type Holder interface {
 	// Hold sets a hold. Release removes it, and delivers what it has stalled.
 	Hold(Hold) (release func())

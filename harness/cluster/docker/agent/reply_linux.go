@@ -18,6 +18,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // replyQueueNumber is far from the numbers of the links' queues, which count from 1.
@@ -42,6 +43,8 @@ type replyQueue struct {
 	listening []uint16
 	// ended are the latest connections that holds have taken. Their peers send the lost reply again, which is no new one.
 	ended []flow
+	// replied has the time of the last reply that the queue has seen from each address. A reset leaves no socket to show it.
+	replied map[netip.AddrPort]time.Time
 }
 
 type replyHold struct {
@@ -69,6 +72,9 @@ func (l *links) holdReply(request replyRequest) (_ *lostReply, err error) {
 		if l.replies, err = openReplyQueue(l.fail); err != nil {
 			return nil, err
 		}
+	}
+	if request.Recent {
+		return l.replies.recent(request), nil
 	}
 	lost, peers := l.replies.update(request)
 	if len(request.Peers) == 0 && !request.Release {
@@ -111,7 +117,7 @@ func openReplyQueue(fail func(error)) (*replyQueue, error) {
 		return nil, fmt.Errorf("nfqueue: %w", err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	q := &replyQueue{nf: nf, cancel: cancel, raw: openResetSocket()}
+	q := &replyQueue{nf: nf, cancel: cancel, raw: openResetSocket(), replied: map[netip.AddrPort]time.Time{}}
 	err = errors.Join(nf.SetOption(netlink.NoENOBUFS, true), nf.Con.SetReadBuffer(receiveBuffer))
 	if err == nil {
 		err = nf.RegisterWithErrorFunc(ctx, q.arrive, afterQueueError(ctx, fail))
@@ -153,6 +159,22 @@ func (q *replyQueue) update(request replyRequest) (lost *lostReply, peers []neti
 	return lost, xslices.Distinct(xslices.FlatMap(q.holds, func(h *replyHold) []netip.Addr { return h.Peers }))
 }
 
+// recent returns the peer of a recent reply that the request covers, or nil.
+func (q *replyQueue) recent(request replyRequest) *lostReply {
+	servers := recentServers()
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for server, at := range q.replied {
+		if time.Since(at) < sites.Recently {
+			servers = append(servers, server)
+		}
+	}
+	if i := slices.IndexFunc(servers, request.covers); i >= 0 {
+		return &lostReply{Peer: servers[i].Addr()}
+	}
+	return nil
+}
+
 // sendReset ends the hold's connection, if it has one. The error of a verdict means that the queue is gone, which its
 // reader reports.
 func (q *replyQueue) sendReset(h *replyHold) {
@@ -181,6 +203,7 @@ func (q *replyQueue) arrive(news nfqueue.Attribute) int {
 	case slices.ContainsFunc(q.holds, func(h *replyHold) bool { return h.reset != nil && h.flow == f }):
 		verdict = nfqueue.NfDrop
 	case size > 0 && !slices.Contains(q.listening, f.port):
+		q.replied[f.peer] = time.Now()
 		if h := q.match(f); h != nil {
 			h.flow, h.at, h.bytes, h.packet, h.reset = f, time.Now(), size, *news.PacketID, asReset(*news.Payload)
 			q.ended = append(q.ended[max(0, len(q.ended)-maxEnded+1):], f)
@@ -201,7 +224,7 @@ func (q *replyQueue) match(f flow) *replyHold {
 	}
 	for _, h := range q.holds {
 		switch peer := f.peer.Addr(); {
-		case !h.at.IsZero() || !slices.Contains(h.Peers, peer):
+		case !h.at.IsZero() || !h.covers(f.peer):
 		case h.Skip > 0:
 			h.Skip--
 			h.skipped[peer]++

@@ -3,11 +3,13 @@ package agent
 import (
 	"errors"
 	"net"
+	"net/netip"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // call returns both ends of a connection that the node opened.
@@ -91,4 +93,27 @@ func TestLinkDoesNotLoseTheReset(t *testing.T) {
 	w.askHold(t, replyRequest{Release: true})
 	w.set(t, cluster.Condition{})
 	wantReset(t, caller)
+}
+
+func TestRecentReplies(t *testing.T) {
+	w := newWorld(t, cluster.DelayFault)
+	hasRecent := func(ports map[netip.Addr]uint16) bool {
+		return w.askHold(t, replyRequest{Peers: peerAddrs, Ports: ports, Recent: true}) != nil
+	}
+	if hasRecent(nil) {
+		t.Error("a node without connections counts as a caller")
+	}
+	_, server := w.call(t)
+	port := netip.MustParseAddrPort(server.LocalAddr().String()).Port()
+	time.Sleep(sites.Recently + 100*time.Millisecond)
+	if hasRecent(nil) {
+		t.Error("an idle connection counts")
+	}
+	sendReply(t, server)
+	if !hasRecent(map[netip.Addr]uint16{peerAddr: port}) {
+		t.Error("a reply from the port does not count")
+	}
+	if hasRecent(map[netip.Addr]uint16{peerAddr: port + 1}) {
+		t.Error("a reply from another port counts")
+	}
 }

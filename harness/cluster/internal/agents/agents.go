@@ -71,8 +71,7 @@ func (i Injector[R, N]) SetLinks(ctx context.Context, links []cluster.Link, cond
 // SetPortLinks implements portlinks.Setter.
 func (i Injector[R, N]) SetPortLinks(ctx context.Context, links []cluster.Link, port string, condition cluster.Condition) error {
 	number := func(name cluster.Node) uint16 {
-		place := i.Members[name].Place()
-		address, _ := netip.ParseAddrPort(cmp.Or(place.Ports[port].Listen, place.Listen)) // A world's places are well formed.
+		address, _ := netip.ParseAddrPort(i.listens(name, port)) // A world's places are well formed.
 		return address.Port()
 	}
 	return concurrently.Each(links, func(link cluster.Link) error {
@@ -82,8 +81,16 @@ func (i Injector[R, N]) SetPortLinks(ctx context.Context, links []cluster.Link, 
 	})
 }
 
+// listens returns the address of a node's port. The main port has no name.
+func (i Injector[R, N]) listens(name cluster.Node, port string) string {
+	place := i.Members[name].Place()
+	return cmp.Or(place.Ports[port].Listen, place.Listen)
+}
+
 // Hold implements sites.Holder.
-func (i Injector[R, N]) Hold(h sites.Hold) (release func()) { return i.Links.Hold(h) }
+func (i Injector[R, N]) Hold(h sites.Hold) (release func()) {
+	return i.Links.Hold(h.Resolve(i.listens))
+}
 
 // Linked returns nil, because every address of a node is behind its links.
 func (Injector[R, N]) Linked() error { return nil }

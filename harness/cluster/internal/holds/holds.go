@@ -15,6 +15,20 @@ import (
 type List[L, C any] struct {
 	mu      sync.Mutex // guards the fields of each hold too
 	waiting []*hold[L, C]
+	replied map[route[L]]time.Time // when each last carried a reply
+}
+
+// A route is a link as the connections to one address see it.
+type route[L any] struct {
+	link   *L
+	server string
+}
+
+// A Write is what one end of a connection is about to send.
+type Write struct {
+	Size   int
+	Server string // the address to which the connection was opened
+	Reply  bool   // the end has accepted the connection
 }
 
 type hold[L, C any] struct {
@@ -26,10 +40,13 @@ type hold[L, C any] struct {
 
 // Add sets a hold. Remove returns the connection at which it began, if any, and nil when it is called again.
 func (all *List[L, C]) Add(wanted sites.Hold, links map[cluster.Link]*L) (remove func() *C) {
-	h := &hold[L, C]{Hold: wanted, skipped: make([]int, len(wanted.Links))}
-	h.links = xslices.Map(h.Links, func(way cluster.Link) *L { return links[way] })
 	all.mu.Lock()
 	defer all.mu.Unlock()
+	if slices.ContainsFunc(wanted.Preferred, func(way cluster.Link) bool { return all.carriesReplies(wanted, way, links[way]) }) {
+		wanted.Links = wanted.Preferred
+	}
+	h := &hold[L, C]{Hold: wanted, skipped: make([]int, len(wanted.Links))}
+	h.links = xslices.Map(h.Links, func(way cluster.Link) *L { return links[way] })
 	all.waiting = append(all.waiting, h)
 	return func() *C {
 		all.mu.Lock()
@@ -41,19 +58,37 @@ func (all *List[L, C]) Add(wanted sites.Hold, links map[cluster.Link]*L) (remove
 	}
 }
 
+// carriesReplies reports whether a reply that the hold covers has recently crossed the link. The caller holds mu.
+func (all *List[L, C]) carriesReplies(h sites.Hold, way cluster.Link, l *L) bool {
+	for r, at := range all.replied {
+		if r.link == l && h.Covers(way, r.server) && time.Since(at) < sites.Recently {
+			return true
+		}
+	}
+	return false
+}
+
 // Match counts a write for the holds on its link that counts accepts, and returns the one that begins with it, or nil.
-func (all *List[L, C]) Match(l *L, c *C, size int, counts func(sites.Hold) bool) *sites.Hold {
+func (all *List[L, C]) Match(l *L, c *C, w Write, counts func(sites.Hold) bool) *sites.Hold {
 	all.mu.Lock()
 	defer all.mu.Unlock()
+	if w.Reply {
+		if all.replied == nil {
+			all.replied = map[route[L]]time.Time{}
+		}
+		all.replied[route[L]{l, w.Server}] = time.Now()
+	}
 	for at, h := range all.waiting {
 		switch i := slices.Index(h.links, l); {
 		case i < 0, !counts(h.Hold):
+		case h.Reply && !w.Reply:
+		case !h.Covers(h.Links[i], w.Server):
 		case h.Skip > 0:
 			h.Skip--
 			h.skipped[i]++
 		default:
 			h.conn, all.waiting = c, slices.Delete(all.waiting, at, at+1)
-			h.Began <- sites.HeldWrite{Link: h.Links[i], At: time.Now(), Bytes: size, Skipped: h.skipped[i]}
+			h.Began <- sites.HeldWrite{Link: h.Links[i], At: time.Now(), Bytes: w.Size, Skipped: h.skipped[i]}
 			return &h.Hold
 		}
 	}

@@ -1,6 +1,9 @@
 package proxy
 
-import "github.com/rashomon-io/rashomon/internal/world/sites"
+import (
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/holds"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
+)
 
 // HoldReply implements sites.Holder for a network. What one read of a socket returns counts as a write.
 func HoldReply(n *Network, wanted sites.Hold) (release func()) {
@@ -14,7 +17,8 @@ func HoldReply(n *Network, wanted sites.Hold) (release func()) {
 
 // losesReply reports whether a hold takes a reply that has just been read. If so, it returns when the connection is reset.
 func (c *connection) losesReply(size int) bool {
-	h := c.back.link.holds.Match(c.back.link.link, c, size, func(sites.Hold) bool { return true })
+	reply := holds.Write{Size: size, Server: c.back.link.server, Reply: true}
+	h := c.back.link.holds.Match(c.back.link.link, c, reply, func(sites.Hold) bool { return true })
 	if h == nil {
 		return false
 	}
