@@ -350,6 +350,7 @@ func (r *Result) judgeTrial(run *history.Run, found trial.Findings) trial.Gaps {
 	r.leave(found.Gaps.All()...)
 	r.Warnings = append(r.Warnings, found.Warnings(run, r.Statistics)...)
 	r.checkProbes(run)
+	r.checkSharedTerms(run)
 	return found.Gaps
 }
 

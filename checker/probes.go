@@ -13,6 +13,19 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
+// checkSharedTerms adds the terms that several nodes logged as theirs, unless a probe or the replicated logs already show two leaders.
+func (r *Result) checkSharedTerms(run *history.Run) {
+	if slices.ContainsFunc(r.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.ElectionSafety }) {
+		return
+	}
+	violations, warnings := trial.CheckSharedTerms(run)
+	r.Warnings = append(r.Warnings, warnings...)
+	if len(violations) > 0 {
+		r.Verdict = Invalid
+		r.Violations = append(r.Violations, violations...)
+	}
+}
+
 // checkProbes adds what the nodes reported about themselves, through a probe or as assertions.
 func (r *Result) checkProbes(run *history.Run) {
 	if run.Probes == nil {

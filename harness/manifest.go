@@ -148,7 +148,9 @@ func (f *manifestFile) finish(recorded *history.Run, measured *measurements) err
 	return f.write()
 }
 
-// needsVersion4 reports whether release 0.7.0 would misread the event. It would replay a held write on any port.
+// needsVersion4 reports whether release 0.7.0 would misread the event. It would replay a held write on any port,
+// and does not know shared terms.
 func needsVersion4(e history.Event) bool {
-	return e.Write != nil && e.Port != ""
+	heldOnPort := e.Write != nil && e.Port != ""
+	return heldOnPort || e.Type == leadership.SharedTermEvent
 }

@@ -128,6 +128,7 @@ func (r *run) collect(ctx context.Context) error {
 	r.evidence.SearchLogs(ctx, slices.Concat(DefaultLogPatterns, t.Target.LogPatterns), t.Target.Claim, func(node cluster.Node, line string) bool {
 		return t.layout.IsDependency(node) || r.watch.quotes(node, line) || stacks.Has(node, line)
 	})
+	r.evidence.FindSharedTerms(t.Target.Elected, t.layout.Topology, r.sampler.Samples())
 	r.evidence.KeepLogs(ctx)
 	return cmp.Or(r.course.failure(ctx), uncollected, r.prober.Write(catchUp), writeDeviations(r.members.Cluster, r.recorder, t.Dir))
 }

@@ -17,7 +17,7 @@ import (
 type probe struct {
 	Steps       []step   `json:"steps" jsonschema:"steps that ask a node for its own state; each answers ok followed by any of term=N, leader=true|false, applied=N, hash=TEXT and group=NAME"`
 	Interval    duration `json:"interval,omitempty" jsonschema:"time between samples (default: 500ms)"`
-	DurableTerm bool     `json:"durable_term,omitempty" jsonschema:"whether a node reports a term only after syncing it, so that it must not decrease over a restart"`
+	DurableTerm bool     `json:"durable_term,omitempty" jsonschema:"whether a node reports a term only after syncing it, so that it must not decrease over a restart, and no two nodes may log logs.elected for one term"`
 	MaxLag      uint64   `json:"max_lag,omitempty" jsonschema:"number of entries that a replica of an idle cluster may stay behind (default: 0)"`
 }
 

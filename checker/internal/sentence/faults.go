@@ -3,12 +3,13 @@ package sentence
 import (
 	"cmp"
 	"fmt"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -92,6 +93,8 @@ func understood(events []history.Event, until time.Duration) bool {
 		case history.PhaseBegins, history.Inject, history.Heal, history.Skip, history.Stop, history.Crash, history.Logged, history.Unserved, history.Unlinked, history.Unbegun, history.Members,
 			history.Failover, history.Waited, history.Stall, history.Listens, history.Coverage, history.Quorum, history.Liveness, history.Storm, history.Restart, history.AgedData,
 			driverrun.StepEvent, driverrun.EndEvent, leadership.SpanEvent, leadership.EndEvent, leadership.RivalsEvent, marks.Unconfirmed:
+			return false
+		case leadership.SharedTermEvent:
 			return false
 		}
 		return e.Time <= until

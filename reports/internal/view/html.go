@@ -453,6 +453,8 @@ func newEvent(event history.Event) eventRow {
 		row.What = strings.TrimSpace(strings.Join(event.Nodes, " ") + " had led " + event.Detail)
 	case leadership.RivalsEvent:
 		row.What = strings.Join(event.Nodes, " and ") + " both lead"
+	case leadership.SharedTermEvent:
+		row.What = strings.Join(event.Nodes, " and ") + " had logged their election for " + event.Detail
 	case leadership.EndEvent:
 		row.What = "waited for one leader"
 	case history.Stall:

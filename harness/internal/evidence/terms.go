@@ -1,0 +1,123 @@
+package evidence
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
+)
+
+const (
+	// maxSharedTerms limits the events of a trial. A pattern that followers match too would give one for each term.
+	maxSharedTerms = 20
+	// maxShardName is the number of bytes of a shard's name that an event quotes.
+	maxShardName = 100
+)
+
+// An election is what a line that matches the target's Elected says.
+type election struct {
+	shard string
+	term  uint64
+}
+
+func (e election) String() string {
+	if e.shard == "" {
+		return fmt.Sprint("term ", e.term)
+	}
+	return fmt.Sprintf("term %d of shard %s", e.term, logwatch.Clip(e.shard, maxShardName))
+}
+
+// parseElection returns false unless the line matches and has a term.
+func parseElection(elected *regexp.Regexp, line []byte) (e election, ok bool) {
+	found := elected.FindSubmatch(line)
+	if found == nil {
+		return e, false
+	}
+	if shard := elected.SubexpIndex("shard"); shard > 0 {
+		e.shard = string(found[shard])
+		found = slices.Delete(found, shard, shard+1)
+	}
+	if len(found) < 2 {
+		return e, false
+	}
+	term, err := strconv.ParseUint(string(found[1]), 0, 64)
+	e.term = term
+	return e, err == nil && term > 0
+}
+
+// FindSharedTerms records the terms for which several nodes of one group have logged their election.
+// The pattern may be nil. The samples are those of the probe, which may divide the nodes further than their roles do.
+func (c *Collector) FindSharedTerms(elected *regexp.Regexp, roles topology.Topology, samples []history.Sample) {
+	if elected == nil || elected.NumSubexp() == 0 || c.Shared {
+		return
+	}
+	var events []history.Event
+	for _, group := range roles.Groups(roles.Tested(c.Members.All())) {
+		for _, nodes := range byProbedGroup(group.Nodes, samples) {
+			events = append(events, sharedTerms(c.logs(), elected, nodes)...)
+		}
+	}
+	for _, event := range events[:min(len(events), maxSharedTerms)] {
+		event.Time = c.Recorder.Now()
+		event.Detail = c.Secrets.Mask(event.Detail)
+		c.Recorder.Event(event)
+	}
+}
+
+// byProbedGroup divides the nodes by the group that their probe names, if any does.
+// It then leaves out a node that has named none or several, because its lines may belong to any.
+func byProbedGroup(nodes []cluster.Node, samples []history.Sample) (groups [][]cluster.Node) {
+	named := map[cluster.Node][]string{}
+	for _, s := range samples {
+		if s.Group != "" && slices.Contains(nodes, s.Node) && !slices.Contains(named[s.Node], s.Group) {
+			named[s.Node] = append(named[s.Node], s.Group)
+		}
+	}
+	if len(named) == 0 {
+		return [][]cluster.Node{nodes}
+	}
+	var names []string // of groups
+	for _, node := range nodes {
+		if len(named[node]) != 1 {
+			continue
+		}
+		name := named[node][0]
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+			groups = append(groups, nil)
+		}
+		i := slices.Index(names, name)
+		groups[i] = append(groups[i], node)
+	}
+	return groups
+}
+
+// sharedTerms returns an event, without a time, for each election that several of the nodes have logged.
+func sharedTerms(logs logwatch.Dir, elected *regexp.Regexp, nodes []cluster.Node) (events []history.Event) {
+	winners := map[election][]cluster.Node{}
+	var order []election
+	for _, node := range nodes {
+		_ = logs.Scan(node, func(line []byte) { // SearchLogs reports a log that cannot be read.
+			e, ok := parseElection(elected, line)
+			if !ok || slices.Contains(winners[e], node) {
+				return
+			}
+			if winners[e] == nil {
+				order = append(order, e)
+			}
+			winners[e] = append(winners[e], node)
+		})
+	}
+	for _, e := range order {
+		if len(winners[e]) > 1 {
+			events = append(events, history.Event{Type: leadership.SharedTermEvent, Nodes: winners[e], Detail: e.String()})
+		}
+	}
+	return events
+}
