@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"github.com/rashomon-io/rashomon/internal/record/rowof"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
@@ -18,7 +19,7 @@ func CheckSharedTerms(run *history.Run) (violations []anomaly.Violation, warning
 		if len(e.Nodes) < 2 {
 			continue
 		}
-		text := fmt.Sprintf("%s each logged that they were elected leader for %s.", plural.And(e.Nodes), e.Detail)
+		text := fmt.Sprintf("%s each logged that they were elected leader for %s.", plural.And(xslices.Distinct(e.Nodes)), e.Detail)
 		switch doubt := doubtOfSharedTerm(run, e.Nodes); {
 		case doubt == "" && len(violations) < maxProbeViolations:
 			violations = append(violations, anomaly.Violation{Anomaly: anomaly.ElectionSafety, Time: e.Time, Sentence: text})
@@ -36,7 +37,7 @@ func doubtOfSharedTerm(run *history.Run, winners []string) string {
 	byMany := func(e history.Event) bool { return len(e.Nodes) > 2 }
 	switch {
 	case slices.ContainsFunc(eventsOf(run, leadership.SharedTermEvent), byMany):
-		return "more than two nodes logged one term, so the pattern for elections may also match followers, or several shards"
+		return "more than two lines name one term, so the pattern for elections may also match followers, or several shards"
 	case run.Probes == nil || !run.Probes.DurableTerm:
 		return "the target has no probe with durable_term, so a node may forget its term"
 	case slices.ContainsFunc(winners, ofOtherRole):

@@ -5,9 +5,12 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
+	"unicode"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
@@ -16,6 +19,8 @@ import (
 const (
 	// maxSharedTerms limits the events of a trial. A pattern that followers match too would give one for each term.
 	maxSharedTerms = 20
+	// maxWinners limits the lines that an event counts.
+	maxWinners = 100
 	// maxShardName is the number of bytes of a shard's name that an event quotes.
 	maxShardName = 100
 )
@@ -24,6 +29,9 @@ const (
 type election struct {
 	shard string
 	term  uint64
+	// wording is the line without the words that have digits, such as times and the names of nodes.
+	// It tells the groups of a node apart if the pattern does not, as in "raft-meta" and "raft-data".
+	wording string
 }
 
 func (e election) String() string {
@@ -48,7 +56,14 @@ func parseElection(elected *regexp.Regexp, line []byte) (e election, ok bool) {
 	}
 	term, err := strconv.ParseUint(string(found[1]), 0, 64)
 	e.term = term
+	e.wording = wordingOf(line)
 	return e, err == nil && term > 0
+}
+
+func wordingOf(line []byte) string {
+	separates := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
+	hasDigit := func(word string) bool { return strings.ContainsFunc(word, unicode.IsDigit) }
+	return strings.Join(slices.DeleteFunc(strings.FieldsFunc(string(line), separates), hasDigit), " ")
 }
 
 // FindSharedTerms records the terms for which several nodes of one group have logged their election.
@@ -99,13 +114,14 @@ func byProbedGroup(nodes []cluster.Node, samples []history.Sample) (groups [][]c
 }
 
 // sharedTerms returns an event, without a time, for each election that several of the nodes have logged.
+// It names a node once for each line.
 func sharedTerms(logs logwatch.Dir, elected *regexp.Regexp, nodes []cluster.Node) (events []history.Event) {
 	winners := map[election][]cluster.Node{}
 	var order []election
 	for _, node := range nodes {
 		_ = logs.Scan(node, func(line []byte) { // SearchLogs reports a log that cannot be read.
 			e, ok := parseElection(elected, line)
-			if !ok || slices.Contains(winners[e], node) {
+			if !ok || len(winners[e]) == maxWinners {
 				return
 			}
 			if winners[e] == nil {
@@ -115,7 +131,7 @@ func sharedTerms(logs logwatch.Dir, elected *regexp.Regexp, nodes []cluster.Node
 		})
 	}
 	for _, e := range order {
-		if len(winners[e]) > 1 {
+		if len(xslices.Distinct(winners[e])) > 1 {
 			events = append(events, history.Event{Type: leadership.SharedTermEvent, Nodes: winners[e], Detail: e.String()})
 		}
 	}

@@ -19,7 +19,7 @@ const (
 	// RivalsEvent names nodes that led the same shard in two queries, in a trial that does not record spans.
 	RivalsEvent history.EventType = "rival-leaders"
 	// SharedTermEvent names nodes of one group that have all logged their election for the term and shard in its Detail.
-	// It is recorded at the end of the trial.
+	// It names a node once for each line, and is recorded at the end of the trial.
 	SharedTermEvent history.EventType = "shared-term"
 )
 
