@@ -28,6 +28,8 @@ const (
 	SimulatedMemberChange
 	// BetweenRoles faults disturb the calls from one role to another.
 	BetweenRoles
+	// Second faults accompany the outage of an episode, at the same node. So do Routine faults that take no node away.
+	Second
 )
 
 // A Variant is one way in which a hunt injects a family. An empty shape or mode leaves that choice to the nemesis.

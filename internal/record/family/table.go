@@ -99,6 +99,7 @@ var (
 		Hunts: map[Purpose][]Variant{
 			Degradation:       {{Weight: 5}, {Shape: "all", Weight: 2}, {Shape: "one", Weight: 3}},
 			ClientDegradation: {{Shape: "clients", Weight: 1}},
+			Second:            {{Shape: "one", Weight: 1}},
 			Hold: {
 				{Shape: "all", Mode: "stall", Weight: 8}, {Shape: "leader-out", Mode: "stall", Weight: 1},
 				{Shape: "leader-in", Mode: "stall", Weight: 1},
@@ -158,6 +159,7 @@ var (
 		},
 		Hunts: map[Purpose][]Variant{
 			WrongClock: {{Weight: 1}, {Shape: "all", Weight: 2}, {Shape: "all", Mode: "jump", Weight: 3}},
+			Second:     {{Shape: "one", Weight: 1}},
 		},
 	}
 
@@ -191,6 +193,7 @@ var (
 		Color:      Color{Light: "#7a6a1f", Dark: "#c9b95a"},
 		Hunts: map[Purpose][]Variant{
 			DiskError: {{Shape: "one", Weight: 1}},
+			Second:    {{Shape: "one", Weight: 1}},
 		},
 	}
 
@@ -215,6 +218,7 @@ var (
 		Color:      Color{Light: "#4a6fa5", Dark: "#93b7ea"},
 		Hunts: map[Purpose][]Variant{
 			Degradation: {{Weight: 4}, {Shape: "all", Weight: 1}},
+			Second:      {{Shape: "one", Weight: 1}},
 		},
 	}
 
@@ -372,6 +376,7 @@ var (
 		Color: Color{Light: "#9a4d86", Dark: "#e59fd3"},
 		Hunts: map[Purpose][]Variant{
 			BetweenRoles: {{Weight: 1}},
+			Second:       {{Shape: "one", Weight: 1}},
 		},
 	}
 )

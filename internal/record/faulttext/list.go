@@ -2,8 +2,8 @@
 //
 //	partition:leader:reset:for=1s,kill:writer@log:"elected",no-clock,overlap
 //
-// A word is a [Fault], one of the [Limits], the [Timing] of a comparison's cases, or a keyword. The package checks only
-// the form of a word. Package nemesis decides whether a family has the shape, and takes the options.
+// A word is a [Fault], an [Episode], one of the [Limits], the [Timing] of a comparison's cases, or a keyword. The package
+// checks only the form of a word. Package nemesis decides whether a family has the shape, and takes the options.
 package faulttext
 
 import (

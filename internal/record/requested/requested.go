@@ -26,6 +26,8 @@ type Faults struct {
 	OnlyLimits bool
 	// Timed means that some faults have a timing or a trigger of their own.
 	Timed bool
+	// Episodes is their number. Their faults are among the Words.
+	Episodes int
 	// Cases is the timing of a comparison's faults. Its Hold is zero in other schedules.
 	Cases cases.Timing
 }
