@@ -84,7 +84,9 @@ func (r *run) assembleLoad(sessions []*clientload.Session) {
 			r.pacer.inform(o)
 		},
 	}
-	if r.focusesLoad() {
+	if t.hasEpisodes() && t.Rate > 0 {
+		config.Focus = pacing.NewLightFocus()
+	} else if r.focusesLoad() {
 		config.Focus = pacing.NewFocus()
 		r.measured.focused = true
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -32,7 +33,8 @@ type faultsPhase struct {
 	source   source
 	course   *course
 	load     *clientload.Load
-	drivers  *driverLoad // nil if the target has none
+	drivers  *driverLoad  // nil if the target has none
+	episodes *episodeLoad // nil if the nemesis has none
 	pacer    *faultPacer
 	changer  *membership.Changer
 	gated    gated
@@ -63,9 +65,9 @@ func (p *faultsPhase) inject(ctx, clean context.Context, leaders *leaderQuery) (
 		return heal
 	}
 	p.await(phase, began)
-	if errors.Is(context.Cause(phase), cases.ErrMeasured) {
+	p.measured.onlyMeasured = errors.Is(context.Cause(phase), cases.ErrMeasured)
+	if p.measured.onlyMeasured || errors.Is(context.Cause(phase), errEpisodesEnded) {
 		p.measured.faults = elapsed()
-		p.measured.onlyMeasured = true
 	}
 	usedUp := p.operations > 0 && p.load.Counts().All() >= int64(p.operations)
 	p.measured.loadEnded = usedUp || p.load.Finished()
@@ -120,7 +122,13 @@ func (p *faultsPhase) play(trial context.Context, leaders *leaderQuery, endPhase
 	ctx, cancel := context.WithCancel(trial)
 	var polling sync.WaitGroup
 	stage := p.newStage(trial, leaders)
-	stage.Record = func(event history.Event) { p.pacer.recordFault(ctx, event, &polling) }
+	stage.Record = func(event history.Event) {
+		if p.episodes != nil && cue.Of(event) != "" {
+			p.episodes.follow(trial, event, endPhase)
+		} else {
+			p.pacer.recordFault(ctx, event, &polling)
+		}
+	}
 	played := make(chan error, 1)
 	go func() {
 		var err error
@@ -140,6 +148,7 @@ func (p *faultsPhase) play(trial context.Context, leaders *leaderQuery, endPhase
 	return func() error {
 		cancel()
 		defer polling.Wait()
+		defer p.episodes.wait()
 		return <-played
 	}
 }

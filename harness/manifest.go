@@ -77,6 +77,9 @@ func (t *trialPlan) manifest() history.Manifest {
 	if driverrun.IsScenario(m) || t.isUnloaded() || newClaim { // Earlier releases would give another verdict.
 		m.Version = fileversion.SupervisedTrial
 	}
+	if t.hasEpisodes() {
+		m.Version = fileversion.EpisodesTrial
+	}
 	settings.Copy(settings.InManifest(&m), settings.InTrial(&t.Trial))
 	return m
 }
@@ -124,8 +127,8 @@ func (f *manifestFile) finish(recorded *history.Run, measured *measurements) err
 	isNewEvent := func(e history.Event) bool { return mayBeAllowed(e) || e.Type == leadership.RivalsEvent }
 	hasNewEvents := slices.ContainsFunc(recorded.Events, isNewEvent)
 	if hasNewEvents {
-		f.current.Version = fileversion.SupervisedTrial
-		recorded.Manifest.Version = fileversion.SupervisedTrial
+		f.current.Version = max(f.current.Version, fileversion.SupervisedTrial)
+		recorded.Manifest.Version = f.current.Version
 	}
 	if slices.ContainsFunc(recorded.Events, needsVersion4) {
 		hasNewEvents = true

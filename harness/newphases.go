@@ -23,11 +23,11 @@ func (r *run) newWarmUp(leaders *leaderWatch) warmUp {
 }
 
 // newFaultsPhase takes the context that ends a liveness check.
-func (r *run) newFaultsPhase(clean context.Context, s source) *faultsPhase {
+func (r *run) newFaultsPhase(clean context.Context, s source, episodes *episodeLoad) *faultsPhase {
 	t := r.trial
 	p := &faultsPhase{
 		nemesis: t.Nemesis, length: t.Duration, operations: t.Operations, inspection: t.args.Inspection,
-		source: s, course: r.course, load: r.load, drivers: r.drivers, pacer: r.pacer, changer: r.changer,
+		source: s, course: r.course, load: r.load, drivers: r.drivers, episodes: episodes, pacer: r.pacer, changer: r.changer,
 		gated: r.gated, evidence: r.evidence, guard: r.guard, measured: r.measured,
 	}
 	p.stage = Stage{

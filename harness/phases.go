@@ -22,6 +22,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 	if err := workers.plan(r.guard); err != nil {
 		return err
 	}
+	episodes := newEpisodeLoad(workers)
 	if !t.isVirtual() {
 		defer detectStalls(r.recorder.Now, r.pacer.recordStall)()
 	}
@@ -50,7 +51,7 @@ func (r *run) phases(ctx, clean context.Context) error {
 
 	stopWatching := sync.OnceFunc(concurrently.Start(ctx, r.recovery.Watch))
 	defer stopWatching()
-	faults, heal := r.newFaultsPhase(clean, source), func() error { return nil }
+	faults, heal := r.newFaultsPhase(clean, source, episodes), func() error { return nil }
 	if clean.Err() == nil {
 		query := r.leaders
 		if query == nil {

@@ -35,6 +35,7 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 		f.found = p.onlyWriter()
 	}
 	switch {
+	case f.pinned:
 	case (f.shape.Leader || f.shape.Follower) && f.unaimed:
 		f.shape, f.found = f.shape.atRandom(), ""
 	case (f.shape.Leader || f.shape.Follower) && f.found != "":

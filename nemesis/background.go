@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -33,7 +34,11 @@ func (s Schedule) planShared(nodes []cluster.Node, roles *roleLayout, duration t
 	}
 	decks, impossible := background.decks(nodes, roles)
 	if len(decks) > 0 {
-		faults = inOrder(slices.Concat(faults, planBackground(decks, faults, nodes, duration, rng)))
+		beside := planBackground(decks, faults, nodes, duration, rng)
+		if roles == nil {
+			s.hideAbsences(faults, beside, rng)
+		}
+		faults = inOrder(slices.Concat(faults, beside))
 	}
 	return faults, append(skipped, impossible...)
 }
@@ -58,6 +63,38 @@ func planBackground(decks []*rotation, foreground []fault, nodes []cluster.Node,
 		faults = append(faults, f)
 	}
 	return faults
+}
+
+// hideAbsences sets the leader's clock back as it is first cut off, and as it is first paused. By that clock it has not been
+// away when it serves again, and leases rest on the assumption that this cannot happen. Chance seldom combines the two.
+//
+// It changes the background fault that begins during each of those, unless the user has chosen the timing or the clock faults.
+func (s Schedule) hideAbsences(foreground, background []fault, rng *rand.Rand) {
+	wholeClock := slices.ContainsFunc(s.picks, func(p pick) bool {
+		return p.inBackground() && p.family.row().BoundedSkew && p.whole && len(p.modes) > 1
+	})
+	// The command that repeats a paced run may name the default interval.
+	ownTiming := s.Overlap || s.cases.Hold > 0 || cmp.Or(s.Interval, DefaultInterval) != DefaultInterval
+	if !wholeClock || ownTiming {
+		return
+	}
+	hidden := map[*Family]bool{}
+	for i, outage := range foreground {
+		row, f := outage.family.row(), &background[i] // Without overlap, both lists are in the order of time.
+		deposes := outage.shape.Leader && outage.moment == noMoment && (row.Freezes() || row.Cuts && !outage.clients && outage.shape.cutsBothWays())
+		if !deposes || hidden[outage.family] || !f.family.row().BoundedSkew {
+			continue
+		}
+		hidden[outage.family] = true
+		f.shape, f.mode = Roles("leader")[0], jumpMode
+		f.Effect = wrong(cluster.Clock{Offset: -longJump(rng)})
+		f.begin = outage.begin + time.Microsecond // The player then knows whom the outage has hit.
+	}
+}
+
+func (s Shape) cutsBothWays() bool {
+	sends, receives := s.directions()
+	return sends && receives
 }
 
 // leaderFor returns the node that a fault takes for the leader. A background fault begins while the

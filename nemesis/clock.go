@@ -56,6 +56,11 @@ func jump(rng *rand.Rand) time.Duration {
 	return sign(rng, logDuration(rng, time.Minute, 10*365*24*time.Hour).Round(time.Second))
 }
 
+// longJump draws the size of a jump that exceeds a failover, so that it can extend or end any lease.
+func longJump(rng *rand.Rand) time.Duration {
+	return logDuration(rng, 2*time.Minute, 24*time.Hour).Round(time.Second)
+}
+
 // drift draws 1 to 20 %, fast or slow.
 func drift(rng *rand.Rand) float64 {
 	return math.Copysign(percent(rng, 1, 20), rng.Float64()-0.5)

@@ -110,6 +110,8 @@ type pick struct {
 	shapes []Shape
 	modes  []Mode // to draw from
 	whole  bool   // the word names no shape
+
+	ofEpisode bool // an episode injects its faults, and the plan has none
 }
 
 // needs are what the world must prepare for.
@@ -171,6 +173,7 @@ type fault struct {
 	leaderless bool           // the shape would have aimed at the leader, or spared it, and there is none, ever
 	background bool           // it runs beside the faults that take turns; see pick.inBackground
 	quick      bool           // nothing may delay its heal
+	pinned     bool           // its order already has the leader where its shape expects it
 	ordered    bool           // by a step of a scenario, so it must hit all of its victims
 	Effect
 

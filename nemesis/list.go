@@ -53,6 +53,9 @@ func List(own ...Family) []Entry {
 		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
 		Entry{"liveness", "finally heal only a majority of the nodes and require it to serve, as in partition,kill,liveness"},
 		Entry{"partition,kill,cases:for=4s:rest=2s", "begin with the long faults of a comparison, and keep clients on their side of partitions"},
+		Entry{"episode:leader:pause:with=clock-back", "set the leader's clock back, and pause it until the others have taken over; episodes are played in their order"},
+		Entry{"episode:follower:partition:meanwhile=many:return=lead", "cut a follower off during many updates, then make it the leader and read the data through it"},
+		Entry{"episode:both:kill:moment=election", "kill a new leader and a follower as soon as the leader has been elected"},
 		Entry{"none", "inject no faults"})
 }
 

@@ -41,6 +41,8 @@ const (
 //
 // Under "one leader within D", it opens with a pause and a partition of the leader that both outlast D.
 //
+// A schedule with episodes has no opening. The extra time is a limit, because the phase ends with its last episode.
+//
 // Under "at least once" and "exactly once", clock errors stay within five seconds, unless the schedule sets their size.
 //
 // One large clock error allows any order of writes from then on. Under "last writer wins", the errors in the
@@ -57,6 +59,9 @@ func (s Schedule) ForClaim(claim history.Claim) (adapted harness.Nemesis, extra 
 	}
 	s.lateEffects, s.leaderBound = needs.Needs(guarantee.LateEffects), needs.Bound(guarantee.Leaders)
 	s.oneLeader = needs.Needs(guarantee.Leaders) && s.leaderBound <= maxExtendedBound
+	if len(s.episodes) > 0 {
+		return s, time.Duration(len(s.episodes)) * longestEpisode
+	}
 	if s.lossBound <= maxExtendedBound {
 		_, extra = s.opening()
 	}

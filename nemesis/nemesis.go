@@ -84,9 +84,10 @@ type Schedule struct {
 	// majority of the members, which must then serve. The target must set Claim.Available.
 	Liveness bool
 
-	picks  []pick
-	cases  cases.Timing
-	limits limits
+	picks    []pick
+	episodes []episodePick // in their order
+	cases    cases.Timing
+	limits   limits
 
 	// These are set by ForClaim.
 	lossBound        time.Duration
@@ -183,8 +184,11 @@ func Combine(schedules ...Schedule) Schedule {
 		all.cases = cmp.Or(all.cases, s.cases)
 		all.limits.MaxSkew = cmp.Or(all.limits.MaxSkew, s.limits.MaxSkew)
 		all.Liveness = all.Liveness || s.Liveness
-		for _, p := range s.picks {
+		for _, p := range s.ownWords() {
 			all.add(p)
+		}
+		for _, e := range s.episodes {
+			all.appendEpisode(e)
 		}
 	}
 	return all
@@ -192,7 +196,7 @@ func Combine(schedules ...Schedule) Schedule {
 
 // add leaves the picks of s alone, which other schedules may share.
 func (s *Schedule) add(p pick) {
-	if !slices.ContainsFunc(s.picks, func(q pick) bool { return q.word == p.word }) {
+	if !slices.ContainsFunc(s.picks, func(q pick) bool { return q.word == p.word && !q.ofEpisode }) {
 		s.picks = append(slices.Clip(s.picks), p)
 	}
 }
@@ -215,7 +219,8 @@ func (s Schedule) Name() string {
 	if len(s.picks) == 0 {
 		return faulttext.None
 	}
-	words := xslices.Map(s.picks, func(p pick) string { return p.word })
+	words := xslices.Map(s.episodes, episodePick.String)
+	words = append(words, xslices.Map(s.ownWords(), func(p pick) string { return p.word })...)
 	if s.limits.only {
 		words = nil
 	}
@@ -234,6 +239,9 @@ func (s Schedule) Name() string {
 
 // Play implements harness.Nemesis. It lasts for stage.Duration.
 func (s Schedule) Play(ctx context.Context, stage harness.Stage) error {
+	if len(s.episodes) > 0 {
+		return s.playEpisodes(ctx, stage)
+	}
 	refused := refusal(ctx, stage)
 	s.picks = slices.DeleteFunc(slices.Clone(s.picks), func(p pick) bool { return refused(p.injection) })
 	layout := layoutOf(ctx, stage)
@@ -266,10 +274,15 @@ func (s Schedule) planFor(stage harness.Stage, layout *roleLayout) ([]fault, []h
 	if s.smallClockErrors {
 		s.limitClockErrors(faults, stage.Duration/2)
 	}
-	if s.limits.MaxSkew > 0 || s.lateEffects {
-		limitSkew(faults, cmp.Or(s.limits.MaxSkew, skewOfLateEffects), stage.Duration)
-	}
+	s.limitClocks(faults, stage.Duration)
 	return faults, skipped, err
+}
+
+// limitClocks applies the user's and the claim's limit on clock errors to the faults of a phase.
+func (s Schedule) limitClocks(faults []fault, phase time.Duration) {
+	if s.limits.MaxSkew > 0 || s.lateEffects {
+		limitSkew(faults, cmp.Or(s.limits.MaxSkew, skewOfLateEffects), phase)
+	}
 }
 
 // Needs implements harness.Nemesis.
@@ -286,5 +299,8 @@ func (s Schedule) KillsAll(nodes int) bool {
 
 // Possible implements harness.Nemesis.
 func (s Schedule) Possible(ctx context.Context, world cluster.World, nodes []cluster.Node, roles map[cluster.Node]string) error {
+	if err := s.validateEpisodes(); err != nil { // Combine cannot refuse it.
+		return err
+	}
 	return possible(ctx, world, nodes, roles, s.picks)
 }

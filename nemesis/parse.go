@@ -67,10 +67,13 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 	if s.cases.Hold > 0 && len(s.picks) == 0 {
 		return nil, errors.New(`"cases" must be combined with faults, as in "partition,kill,cases:for=4s:rest=2s"`)
 	}
+	if err := s.validateEpisodes(); err != nil {
+		return nil, err
+	}
 	return s, nil
 }
 
-// addWord adds a limit, a fault, or the timing of the cases. A custom family may have the same name as that.
+// addWord adds a limit, a fault, an episode, or the timing of the cases. A custom family may have the name of the last two.
 func (s *Schedule) addWord(word string, known []*Family) error {
 	if isLimit, err := s.limits.Add(word, syntaxOf(known)); isLimit {
 		return err
@@ -79,6 +82,8 @@ func (s *Schedule) addWord(word string, known []*Family) error {
 	switch {
 	case err == nil:
 		s.add(p)
+	case faulttext.IsEpisode(word):
+		err = s.addEpisode(word, known)
 	case faulttext.IsCases(word) && s.cases.Hold > 0:
 		err = errors.New(`"cases" is given twice`)
 	case faulttext.IsCases(word):

@@ -63,6 +63,10 @@ type player struct {
 	roll      *roll // nil unless a rolling restart is in progress
 	lastFault int   // the highest fault number in use
 
+	// direct, if not nil, runs before the remaining steps. It injects faults of its own, which are like the directed ones.
+	direct   func(context.Context)
+	directed []fault
+
 	panicked string // the first panic of a family's function, after which nothing more is injected
 	hung     error  // of one that has not returned
 }
@@ -132,16 +136,19 @@ func (p *player) run(ctx context.Context, faults []fault, check *livenessCheck) 
 	}()
 	defer p.healAll(ctx)
 
-	if err := save(ctx, stage.Cluster, faults); err != nil {
+	if err := save(ctx, stage.Cluster, slices.Concat(faults, p.directed)); err != nil {
 		return fmt.Errorf("nemesis: %w", err)
 	}
-	p.watch = newWatch(p.waiting)
+	p.watch = newWatch(slices.Concat(p.waiting, xslices.Filter(p.directed, func(f fault) bool { return f.moment != noMoment })))
 	defer p.watch.begin(ctx, stage)()
 	stopCounting := countVisits(stage.Cluster)
 	for _, m := range xslices.Distinct(xslices.Map(p.waiting, func(f fault) history.Moment { return f.moment })) {
 		p.scheduleBreakpoint(m)
 	}
 	p.scheduleSearches(ctx, faults)
+	if p.direct != nil {
+		p.direct(ctx)
+	}
 	for p.panicked == "" && p.next(ctx, check) {
 	}
 	p.watch.clearBreakpoints()

@@ -69,7 +69,7 @@ func Replay(events []history.Event, own ...Family) (harness.Nemesis, error) {
 			faults[i].end = at
 		}
 	}
-	return faults, nil
+	return withCues(faults, events[start:], began), nil
 }
 
 // Replay implements harness.Replayer. It knows the built-in families, and the schedule's.

@@ -13,7 +13,8 @@ func (s Schedule) Requested() requested.Faults {
 	has := func(f *Family) bool {
 		return slices.ContainsFunc(s.picks, func(p pick) bool { return p.word == f.Name })
 	}
-	r := requested.Faults{Name: s.Name(), Cases: s.cases, Timed: s.cases.Hold > 0}
+	r := requested.Faults{Name: s.Name(), Cases: s.cases, Episodes: len(s.episodes)}
+	r.Timed = s.cases.Hold > 0 || r.Episodes > 0
 	r.Limits = s.limits.Words()
 	r.Without = s.limits.Without
 	r.MaxSkew = s.limits.MaxSkew

@@ -17,6 +17,7 @@ const maxFaults = 250_000
 // CheckDuration returns an error if the schedule cannot be planned for a faults phase of this
 // length, because it would have too many faults. A trial calls it before it starts the cluster.
 func (s Schedule) CheckDuration(duration time.Duration) error {
+	s.picks = s.ownWords()
 	interval := cmp.Or(s.Interval, DefaultInterval)
 	if interval < 0 {
 		return fmt.Errorf("nemesis: the fault interval must be positive, got %v", interval)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 
@@ -92,7 +93,7 @@ func understood(events []history.Event, until time.Duration) bool {
 		switch e.Type {
 		case history.PhaseBegins, history.Inject, history.Heal, history.Skip, history.Stop, history.Crash, history.Logged, history.Unserved, history.Unlinked, history.Unbegun, history.Members,
 			history.Failover, history.Waited, history.Stall, history.Listens, history.Coverage, history.Quorum, history.Liveness, history.Storm, history.Restart, history.AgedData,
-			driverrun.StepEvent, driverrun.EndEvent, leadership.SpanEvent, leadership.EndEvent, leadership.RivalsEvent, marks.Unconfirmed:
+			driverrun.StepEvent, driverrun.EndEvent, leadership.SpanEvent, leadership.EndEvent, leadership.RivalsEvent, marks.Unconfirmed, cue.EventType:
 			return false
 		case leadership.SharedTermEvent:
 			return false

@@ -22,6 +22,15 @@ type Hunt struct {
 	NotTested []string
 	// Coverage has sentences about what the trials reached. Functions and ErrorPaths never ran, and Rare are functions that seldom did.
 	Coverage, Functions, ErrorPaths, Rare []string
+	// Episodes count the pairs of choices that have taken effect.
+	Episodes []Grid
+}
+
+// A Grid is a table whose rows begin with their names.
+type Grid struct {
+	Title  string
+	Header []string
+	Rows   [][]string
 }
 
 // A Group is one finding. Its fields are those of reports.Group.

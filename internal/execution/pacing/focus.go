@@ -14,8 +14,9 @@ const (
 	openingBurst = 250 * time.Millisecond
 	// pulsePeriod is the time from one pulse to the next. It is prime, so that pulses drift against the system's timers.
 	pulsePeriod = 173 * time.Millisecond
-	// steadyRate is the mean number of operations per second that the pulses alone produce.
+	// These are the mean numbers of operations per second that the pulses alone produce.
 	steadyRate = 30
+	lightRate  = 12
 )
 
 // A Focus concentrates the load on the moments at which systems lose updates or serve old ones: just before and
@@ -24,6 +25,8 @@ const (
 //
 // Its methods may be called concurrently. A nil Focus admits everything.
 type Focus struct {
+	steadyRate float64
+
 	mu       sync.Mutex
 	nextStep time.Duration
 	burstEnd time.Duration
@@ -31,7 +34,16 @@ type Focus struct {
 }
 
 // NewFocus returns the focus of a trial that has not begun.
-func NewFocus() *Focus { return &Focus{nextStep: history.Never, resumed: map[string]bool{}} }
+func NewFocus() *Focus {
+	return &Focus{steadyRate: steadyRate, nextStep: history.Never, resumed: map[string]bool{}}
+}
+
+// NewLightFocus is like NewFocus, for a nemesis that asks for the full load whenever that matters.
+func NewLightFocus() *Focus {
+	f := NewFocus()
+	f.steadyRate = lightRate
+	return f
+}
 
 // Expect sets the time of the schedule's next step, which may be [history.Never]. Clients send from
 // shortly before it until the next call, so a step that is late still meets the full load.
@@ -86,6 +98,6 @@ func (f *Focus) Admits(now time.Duration, rate float64) bool {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	inPulse := rate*(now%pulsePeriod).Seconds() < steadyRate*pulsePeriod.Seconds()
+	inPulse := rate*(now%pulsePeriod).Seconds() < f.steadyRate*pulsePeriod.Seconds()
 	return inPulse || now < f.burstEnd || now >= f.nextStep-burst
 }

@@ -31,6 +31,7 @@ import (
 	statement "github.com/rashomon-io/rashomon/internal/execution/cause"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
@@ -455,6 +456,8 @@ func newEvent(event history.Event) eventRow {
 		row.What = strings.Join(event.Nodes, " and ") + " both lead"
 	case leadership.SharedTermEvent:
 		row.What = strings.Join(event.Nodes, " and ") + " had logged their election for " + event.Detail
+	case cue.EventType:
+		row.What = cue.Describe(event)
 	case leadership.EndEvent:
 		row.What = "waited for one leader"
 	case history.Stall:

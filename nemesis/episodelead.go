@@ -1,0 +1,158 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
+)
+
+// This file has the elections that episodes cause. They use only partitions, because a restart may cure a replica.
+
+const (
+	// promotionTries limits the attempts to make one node the leader. Some nodes never lead.
+	promotionTries = 2
+	// mostPromotions limits the nodes that one episode tries that for.
+	mostPromotions = 5
+	// fewestVoters is the smallest cluster that can replace its leader.
+	fewestVoters = 3
+)
+
+// validateElections returns why the director cannot cause an election, or nil.
+func (d *director) validateElections() error {
+	switch {
+	case d.stage.Leader == nil:
+		return errors.New("the target does not say which node leads")
+	case len(d.stage.Cluster.Nodes()) < fewestVoters:
+		return errors.New("the cluster is too small for an election")
+	case d.stuck && d.failover == 0:
+		return errors.New("no node has taken over from a leader")
+	case d.refused(injection{family: &partition, optional: true}):
+		return errors.New("the world cannot inject partitions")
+	}
+	return nil
+}
+
+// cut starts a partition that resets its connections, so that they are usable as soon as it is healed.
+func (d *director) cut(ctx context.Context, shape Shape, order []cluster.Node, leader cluster.Node) (number int, err error) {
+	p := everything(&partition)
+	p.modes = xslices.Filter(p.modes, func(m Mode) bool { return m.Name == string(cluster.Reset) })
+	f := d.draw(p, shape, order)
+	f.leader = leader
+	return d.start(ctx, f)
+}
+
+// isolate cuts the leader off.
+func (d *director) isolate(ctx context.Context, leader cluster.Node) (number int, err error) {
+	shape := partition.Shapes[slices.IndexFunc(partition.Shapes, func(s Shape) bool { return s.Leader })]
+	return d.cut(ctx, shape, shape.place(leader, d.stage.Cluster.Nodes()), leader)
+}
+
+// cutLinks cuts some links, if there are any.
+func (d *director) cutLinks(ctx context.Context, name string, links []cluster.Link) (number int, err error) {
+	if len(links) == 0 {
+		return 0, nil
+	}
+	shape := Shape{Name: name, Choose: func([]cluster.Node) Victims { return Victims{Links: links} }}
+	return d.cut(ctx, shape, d.stage.Cluster.Nodes(), "")
+}
+
+// causeElection cuts the leader off until another node leads, and returns that one.
+func (d *director) causeElection(ctx context.Context) (cluster.Node, error) {
+	if err := d.validateElections(); err != nil {
+		return "", err
+	}
+	old, err := d.awaitAnyLeader(ctx)
+	if err != nil {
+		return "", err
+	}
+	isolation, err := d.isolate(ctx, old)
+	if err != nil {
+		return "", err
+	}
+	defer d.finish(ctx, isolation)
+	d.give(cue.Light)
+	defer d.give(cue.Full)
+	began := time.Now()
+	leader, err := d.awaitLeaderBesides(ctx, old, d.usualFailover()/20)
+	if err != nil {
+		d.stuck = true
+	} else {
+		d.failover = max(d.failover, time.Since(began))
+	}
+	return leader, err
+}
+
+// readReplicas makes each unread victim the leader, and has the data read through it.
+func (d *director) readReplicas(ctx context.Context) {
+	unread := d.present(d.unread)
+	d.unread = nil
+	var failed []cluster.Node
+	for i, node := range unread {
+		if i >= mostPromotions || !d.readReplica(ctx, node) {
+			failed = append(failed, node)
+		}
+	}
+	if len(failed) > 0 {
+		d.give(cue.Unread, failed...)
+	}
+}
+
+func (d *director) readReplica(ctx context.Context, node cluster.Node) (read bool) {
+	for range promotionTries {
+		if d.validateElections() != nil || !d.awaitService(ctx) {
+			return false
+		}
+		leader, err := d.awaitAnyLeader(ctx)
+		if err != nil {
+			return false
+		}
+		if leader == node {
+			d.give(cue.Read, node)
+			return true
+		}
+		if d.promote(ctx, node, leader) {
+			return true
+		}
+	}
+	return false
+}
+
+// promote tries to replace the leader by a node, and has the data read if that succeeds.
+//
+// It first leaves the leader only a bare quorum that includes the node. An acknowledged update then shows that the node has
+// caught up, and that those outside the quorum are behind it. Then it cuts the leader off, and leaves the other nodes only
+// their links to the node, so that none of them can collect a majority of the votes.
+func (d *director) promote(ctx context.Context, node, leader cluster.Node) (read bool) {
+	nodes := d.stage.Cluster.Nodes()
+	others := shuffled(d.random, without(nodes, []cluster.Node{node, leader}))
+	outside := others[majority(nodes)-2:] // The leader and the node are part of the quorum.
+	narrowing, err := d.cutLinks(ctx, "bare-quorum", between([]cluster.Node{leader}, outside))
+	defer d.finish(ctx, narrowing)
+	if err != nil || !d.awaitUpdate(ctx, nil, false) {
+		return false
+	}
+	if leader != d.leaderBesides(ctx, "") { // The node was too far behind to keep the leader in office.
+		return d.readIfLeading(ctx, node, leader)
+	}
+	star, err := d.cutLinks(ctx, "star", isolated(others).Links)
+	defer d.finish(ctx, star)
+	if err != nil {
+		return false
+	}
+	isolation, err := d.isolate(ctx, leader)
+	defer d.finish(ctx, isolation)
+	return err == nil && d.awaitUpdate(ctx, []cluster.Node{leader}, true) && d.readIfLeading(ctx, node, leader)
+}
+
+func (d *director) readIfLeading(ctx context.Context, node, old cluster.Node) bool {
+	if d.leaderBesides(ctx, old) != node {
+		return false
+	}
+	d.give(cue.Read, node)
+	return true
+}

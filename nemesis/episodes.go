@@ -1,0 +1,358 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
+	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
+)
+
+const (
+	// longestEpisode is the time that each episode adds to the limit of a default faults phase.
+	longestEpisode = 2 * time.Minute
+	// faultsPerEpisode is how many fault numbers each episode has. An episode's numbers do not depend on what earlier
+	// ones did, so that a replay can leave out some faults and still find the others.
+	faultsPerEpisode = 100
+
+	// usualFailover stands for the system's failover time until one has been seen, and firstFailoverLimit limits the wait for that.
+	usualFailover      = time.Second
+	firstFailoverLimit = 20 * time.Second
+	// serviceLimit limits the wait for a healed system to serve. The trial's recovery phase then takes over.
+	serviceLimit = 30 * time.Second
+	// burst is how long clients send at the full rate before a step.
+	burst = 60 * time.Millisecond
+	// snapshotDelay is the time for a system to notice that a snapshot is due, and to drop its log.
+	snapshotDelay = 2500 * time.Millisecond
+	// lostReplies is how many replies an episode loses. Each has only a chance to be that of an update.
+	lostReplies = 6
+)
+
+// A director plays episodes one after another. It runs in its player's goroutine, and lets the player go on with
+// other faults whenever it waits.
+type director struct {
+	*player
+	schedule Schedule
+	refused  func(injection) bool
+	injected map[int]bool // by fault number
+
+	serving  []cluster.Node // before the first episode
+	calm     time.Time      // when a fault was last healed
+	failover time.Duration  // the slowest so far, or 0
+	stuck    bool           // whether the other nodes once did not take over
+	unread   []cluster.Node // victims that have not led since, the latest first
+
+	// These belong to the current episode.
+	random *rand.Rand
+	number int // of its last fault
+}
+
+// playEpisodes is Play for a schedule with episodes.
+func (s Schedule) playEpisodes(ctx context.Context, stage harness.Stage) error {
+	d := &director{schedule: s, refused: refusal(ctx, stage), injected: map[int]bool{}}
+	others := s
+	others.picks = slices.DeleteFunc(s.ownWords(), func(p pick) bool { return d.refused(p.injection) })
+	faults, skipped, err := others.planFor(stage, layoutOf(ctx, stage))
+	if err != nil {
+		return err
+	}
+	for _, event := range skipped {
+		stage.Record(event)
+	}
+	record := stage.Record
+	stage.Record = func(e history.Event) {
+		if e.Type == history.Inject {
+			d.injected[e.Fault] = true
+		}
+		record(e)
+	}
+	stage.Pace, stage.Announce = nil, nil
+	d.player = newPlayer(stage, faults)
+	d.direct = d.playAll
+	for _, e := range s.episodes {
+		if e.outage != nil {
+			d.directed = append(d.directed, fault{injection: e.outage.injection})
+		}
+	}
+	return d.run(ctx, faults, nil)
+}
+
+// playAll plays the episodes, until the system fails to recover from one or the phase ends.
+func (d *director) playAll(ctx context.Context) {
+	firstNumber := (d.lastFault/faultsPerEpisode + 1) * faultsPerEpisode
+	seed := d.stage.Rand.Uint64()
+	d.calm = time.Now()
+	d.give(cue.Light)
+	stop := d.validateStage()
+	if stop == nil {
+		d.serving = xslices.Filter(d.stage.Cluster.Nodes(), func(node cluster.Node) bool { return d.stage.Serves(node, slowestUpdate) })
+	}
+	for i, e := range d.schedule.episodes {
+		d.random = rand.New(rand.NewPCG(seed, uint64(i)))
+		d.number = firstNumber + i*faultsPerEpisode
+		ended := cue.End.At()
+		ended.Detail = e.String()
+		err := stop
+		if err == nil {
+			ended.Nodes, err = d.play(ctx, e)
+		}
+		if err != nil {
+			ended.Reason = oneLine(err)
+		}
+		d.stage.Record(ended)
+		if errors.Is(err, errUnrecovered) || errors.Is(err, errPhaseOver) {
+			stop = err
+		}
+	}
+	d.give(cue.Over)
+}
+
+var (
+	errUnrecovered = errors.New("the system had not recovered from an earlier episode")
+	errPhaseOver   = errors.New("the faults phase ended first")
+)
+
+// validateStage returns why no episode can be played, or nil.
+func (d *director) validateStage() error {
+	switch {
+	case d.stage.Serves == nil || d.stage.Updated == nil:
+		return errors.New("episodes follow the clients of a workload, and the trial has none")
+	case len(d.topology.Groups(d.stage.Cluster.Nodes())) > 1:
+		return errors.New("episodes need a system whose nodes are all alike, and this one has several roles")
+	}
+	return nil
+}
+
+// play plays one episode, and returns its victims.
+func (d *director) play(ctx context.Context, e episodePick) (victims []cluster.Node, err error) {
+	for _, p := range []*pick{e.outage, e.second} {
+		if p != nil && d.refused(p.injection) {
+			return nil, p.unsupported(ctx, d.stage.World)
+		}
+	}
+	begins := cue.Begin.At()
+	begins.Detail = e.String()
+	d.stage.Record(begins)
+	hit, err := d.strike(ctx, e)
+	if err == nil {
+		d.give(cue.Away, hit.victims...)
+		d.meanwhile(ctx, e, hit)
+		d.give(cue.Full)
+		d.give(cue.Ask, hit.victims...)
+		d.rest(ctx, burst)
+	}
+	d.release(ctx, hit)
+	if err == nil {
+		d.unread = xslices.Distinct(slices.Concat(hit.victims, d.unread))
+	}
+	if e.Return == episode.Leads && !errors.Is(err, errUnrecovered) {
+		d.readReplicas(ctx)
+	}
+	if d.isOver(ctx) {
+		return nil, errPhaseOver
+	}
+	return hit.victims, err
+}
+
+// A blow is the faults of an episode that are in force.
+type blow struct {
+	victims        []cluster.Node
+	leader         cluster.Node // when they began; "" if it is unknown
+	outage, second int          // their numbers, or 0
+}
+
+// strike waits for the episode's moment, and injects its faults.
+func (d *director) strike(ctx context.Context, e episodePick) (hit blow, err error) {
+	if e.Moment == episode.Trigger {
+		return d.strikeAtTrigger(ctx, e)
+	}
+	if e.Moment != episode.Early && !d.awaitService(ctx) {
+		return hit, errUnrecovered
+	}
+	d.give(cue.Full)
+	defer d.give(cue.Light)
+	if e.Moment == episode.Election {
+		hit.leader, err = d.causeElection(ctx)
+	} else if e.Victims.NeedLeader() {
+		hit.leader, err = d.awaitAnyLeader(ctx)
+	}
+	if err != nil {
+		return hit, err
+	}
+	order := d.orderFor(e.Victims, hit.leader)
+	hit.victims = victimsIn(order, e.Victims)
+	shape, fits := e.outageShape(order)
+	if e.outage != nil && !fits {
+		return hit, errors.New("the cluster is too small for its outage")
+	}
+	if e.second != nil {
+		if hit.second, err = d.injectSecond(ctx, e, order, hit); err != nil {
+			return hit, err
+		}
+	}
+	if e.Moment == episode.Recovered && !d.isInstant(hit.second) {
+		d.rest(ctx, burst)
+	}
+	if e.outage != nil {
+		f := d.draw(*e.outage, shape, order)
+		f.leader = hit.leader
+		f.pinned = hit.leader != "" // Otherwise the player says that the victims are random.
+		hit.outage, err = d.start(ctx, f)
+	}
+	return hit, err
+}
+
+// isInstant reports whether a fault, which may be 0, is an operation that the outage should interrupt.
+func (d *director) isInstant(number int) bool {
+	f, inForce := d.inForce[number]
+	return inForce && f.family.Instant
+}
+
+// strikeAtTrigger arms the outage, and waits until it has begun. Rare lines follow other faults, so it does not wait for service.
+func (d *director) strikeAtTrigger(ctx context.Context, e episodePick) (hit blow, err error) {
+	f := d.draw(*e.outage, e.outage.shapes[0], shuffled(d.random, d.stage.Cluster.Nodes()))
+	f.pinned = false
+	delete(d.late, f.moment)
+	d.waiting = append(d.waiting, f)
+	d.scheduleBreakpoint(f.moment)
+	isWaiting := func(other fault) bool { return other.number == f.number }
+	d.until(ctx, d.failoverLimit()/2, func(time.Duration) bool { return !slices.ContainsFunc(d.waiting, isWaiting) })
+	d.waiting = slices.DeleteFunc(d.waiting, isWaiting)
+	struck, inForce := d.inForce[f.number]
+	if !inForce {
+		return hit, errors.New("its trigger did not come in time")
+	}
+	return blow{victims: []cluster.Node{struck.sighting.node}, outage: f.number}, nil
+}
+
+// orderFor returns the nodes in a random order, with the leader where the victims need it.
+func (d *director) orderFor(victims episode.Victims, leader cluster.Node) []cluster.Node {
+	order := shuffled(d.random, d.stage.Cluster.Nodes())
+	if leader == "" || !victims.NeedLeader() {
+		return order
+	}
+	return Shape{Follower: victims == episode.Follower}.place(leader, order)
+}
+
+// victimsIn returns the victims, which are the first nodes of an order.
+func victimsIn(order []cluster.Node, victims episode.Victims) []cluster.Node {
+	switch {
+	case victims == episode.All:
+		return order
+	case victims != episode.Both:
+		return order[:1]
+	case minority(order) > 1:
+		return order[:minority(order)]
+	}
+	return order[:majority(order)]
+}
+
+// outageShape returns the shape in which the episode's outage hits its victims, if there is one.
+func (e episodePick) outageShape(order []cluster.Node) (_ Shape, fits bool) {
+	if e.outage == nil {
+		return Shape{}, false
+	}
+	for _, shape := range e.outage.shapes {
+		if len(order) < shape.AtLeast {
+			continue
+		}
+		if e.Victims != episode.Both || slices.Equal(shape.Choose(order).Nodes, victimsIn(order, e.Victims)) {
+			return shape, true
+		}
+	}
+	return Shape{}, false
+}
+
+// draw returns the episode's next fault, which lasts until it is healed.
+func (d *director) draw(p pick, shape Shape, order []cluster.Node) fault {
+	only := deck{piles: [2][]card{{{p.injection, shape, p.modes}}}}
+	f := only.deal(d.random)
+	d.number++
+	f.number, f.order, f.pinned = d.number, order, true
+	f.begin, f.end = d.now(), d.now()+untilHealed
+	return f
+}
+
+// start injects a fault. It returns its number, or an error if it was skipped.
+func (d *director) start(ctx context.Context, f fault) (number int, err error) {
+	f.begin = d.now()
+	d.inject(ctx, f)
+	if _, inForce := d.inForce[f.number]; !inForce && !d.injected[f.number] {
+		return 0, errors.New(f.family.Name + " was skipped")
+	}
+	return f.number, nil
+}
+
+// finish heals a fault, which may be 0 or no longer in force, and returns when that is done.
+func (d *director) finish(ctx context.Context, number int) {
+	f, inForce := d.inForce[number]
+	if !inForce {
+		return
+	}
+	f.end = d.now()
+	d.inForce[number] = f
+	d.heal(ctx, number)
+	if _, busy := d.busy[number]; busy {
+		d.until(ctx, serviceLimit, func(time.Duration) bool { _, busy := d.busy[number]; return !busy })
+	}
+	d.calm = time.Now()
+}
+
+// meanwhile returns when the outage has lasted long enough.
+func (d *director) meanwhile(ctx context.Context, e episodePick, hit blow) {
+	if e.second != nil && e.second.family.row().LosesReply {
+		return // The replies have been lost.
+	}
+	if hit.outage != 0 && 2*len(hit.victims) >= len(d.stage.Cluster.Nodes()) { // Nothing may happen, so it can be short.
+		d.rest(ctx, logDuration(d.random, time.Millisecond, d.usualFailover()))
+		return
+	}
+	away := hit.victims
+	if hit.outage == 0 {
+		away = nil
+	}
+	if e.Meanwhile == episode.Many { // Reads then also race with the election.
+		d.give(cue.Full)
+	}
+	if !d.awaitUpdate(ctx, away, slices.Contains(away, hit.leader)) {
+		return
+	}
+	if through := without(d.stage.Updated(slowestUpdate), hit.victims); len(through) > 0 {
+		d.give(cue.Delete, through[0])
+	}
+	d.give(cue.Full)
+	if e.Meanwhile == episode.Many {
+		d.rest(ctx, logDuration(d.random, 10*burst, 25*burst))
+		d.give(cue.Light)
+		d.rest(ctx, snapshotDelay)
+		return
+	}
+	d.rest(ctx, 2*burst)
+	d.give(cue.Light)
+	if !slices.Contains(away, hit.leader) { // The victim may or may not notice that it is alone.
+		d.rest(ctx, logDuration(d.random, burst, 2*d.usualFailover()))
+	}
+}
+
+// release heals an episode's faults. The second one outlasts the victims' first answers.
+func (d *director) release(ctx context.Context, hit blow) {
+	d.finish(ctx, hit.outage)
+	d.give(cue.Light)
+	if _, inForce := d.inForce[hit.second]; inForce {
+		d.rest(ctx, 2*burst)
+		d.finish(ctx, hit.second)
+	}
+}
+
+// give records a cue.
+func (d *director) give(c cue.Cue, nodes ...cluster.Node) { d.stage.Record(c.At(nodes...)) }
+
+func (d *director) usualFailover() time.Duration { return cmp.Or(d.failover, usualFailover) }
