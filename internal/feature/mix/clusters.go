@@ -56,17 +56,27 @@ func (m *Mix) drawSettings(d *draw) map[string]string {
 		{value: defaults, weight: 3},
 		{value: demanding, weight: 6},
 	})
+	if way == demanding {
+		return m.demandingSettings()
+	}
 	settings := map[string]string{}
 	for _, setting := range m.target.Settings {
 		if len(setting.Values) < 2 || way == defaults {
 			continue
 		}
-		i := d.random.IntN(len(setting.Values))
-		if way == demanding {
-			i = 1
-		}
-		if i > 0 { // The first value is the default.
+		if i := d.random.IntN(len(setting.Values)); i > 0 { // The first value is the default.
 			settings[setting.Name] = setting.Values[i]
+		}
+	}
+	return settings
+}
+
+// demandingSettings gives every setting its first value after the default.
+func (m *Mix) demandingSettings() map[string]string {
+	settings := map[string]string{}
+	for _, setting := range m.target.Settings {
+		if len(setting.Values) > 1 {
+			settings[setting.Name] = setting.Values[1]
 		}
 	}
 	return settings

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
@@ -16,6 +17,8 @@ type fault struct {
 	// written, if set, is printed in place of all parts but the trigger. It is a modifier, or a word as the user has
 	// spelled it.
 	written string
+	// episode, if it has victims, is what the word stands for. The other fields are then those of its outage.
+	episode episode.Episode
 }
 
 // These modifiers change how the other words are played.
@@ -81,20 +84,26 @@ func (f fault) waiting(after time.Duration, pattern string) fault {
 	return f
 }
 
-func (f fault) isNone() bool     { return f.Family == "" && f.written == "" }
+func (f fault) isNone() bool     { return f.Family == "" && f.written == "" && !f.isEpisode() }
+func (f fault) isEpisode() bool  { return f.episode.Victims != "" }
 func (f fault) isModifier() bool { return f.Family == "" && f.written != "" }
 
 // row returns what is known about the fault's family.
 func (f fault) row() *family.Row { return family.Named(f.Family) }
 
+// second returns what is known about the second fault of an episode.
+func (f fault) second() *family.Row { return family.Named(familyOfSecond(f.episode.With)) }
+
 // restarts reports whether the victims lose their memory.
 func (f fault) restarts() bool { return f.row().Crashes() }
 
 func (f fault) losesUnsyncedData() bool { return f.row().LosesUnsyncedData }
-func (f fault) failsSyncs() bool        { return f.row().FailsSyncs }
+func (f fault) failsSyncs() bool        { return f.row().FailsSyncs || f.second().FailsSyncs }
 func (f fault) isGraceful() bool        { return f.row().Graceful }
-func (f fault) skewsClocks() bool       { return f.row().On == family.OnClocks }
-func (f fault) changesMembers() bool    { return f.row().On == family.OnMembers }
+func (f fault) skewsClocks() bool {
+	return f.row().On == family.OnClocks || f.second().On == family.OnClocks
+}
+func (f fault) changesMembers() bool { return f.row().On == family.OnMembers }
 
 // isLinkDelay reports whether the fault is a latency of a set size, which is too small to disrupt anything.
 func (f fault) isLinkDelay() bool { return f.Delay != 0 }
@@ -109,6 +118,9 @@ func (f fault) hitsQuorum() bool {
 
 // String returns the fault in the syntax of nemesis.Parse.
 func (f fault) String() string {
+	if f.isEpisode() {
+		return faulttext.Episode{Episode: f.episode, Mode: f.Mode, IfSupported: f.IfSupported, Trigger: f.Trigger}.String()
+	}
 	if f.written != "" {
 		return f.Trigger.After(f.written)
 	}

@@ -27,7 +27,8 @@ func TestSlowCheckersGetFewClients(t *testing.T) {
 
 func TestPlainLoadComesEarly(t *testing.T) {
 	const absence = 1 // the pattern that withAbsence adds
-	wantDrawn(t, drawAll(t, packageConfig(), len(patterns)+absence, 1, nil), []string{"--nemesis none ", "--rate 1000 "}, nil)
+	first := withPatterns(drawAll(t, packageConfig(), 3*(len(patterns)+absence), 1, nil))[:len(patterns)+absence]
+	wantDrawn(t, first, []string{"--nemesis none ", "--rate 1000 "}, nil)
 	c := raftConfig()
 	c.Trial.World, c.Repeats = killingWorld{}, false
 	wantDrawn(t, drawAll(t, c, len(untimedPatterns)+absence, 1, nil), []string{"--nemesis none ", "--rate 1000 "}, nil)
@@ -57,7 +58,7 @@ func TestStretch(t *testing.T) {
 
 func TestOnlyUnmodifiedServersAreStretched(t *testing.T) {
 	stretched := []string{"--duration 16s", "--duration 48s", "--timeout 6s"}
-	wantDrawn(t, drawAll(t, raftConfig(), 500, 1, nil), nil, stretched)
+	wantDrawn(t, withPatterns(drawAll(t, raftConfig(), 500, 1, nil)), nil, stretched)
 	c := packageConfig()
 	wantDrawn(t, drawAll(t, c, 500, 1, nil), append(stretched, "--duration 4s"), nil)
 

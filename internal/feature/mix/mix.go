@@ -79,6 +79,7 @@ type Mix struct {
 	freeServer bool
 	run        func(spec.Trial) (checker.Result, error)
 	failover   failoverTrial
+	episodes   *episodeSpace // nil if no seed has any
 
 	replaced [len(optionalSorts)]atomic.Pointer[error] // the first reason for each
 	onExt4   sync.Map                                  // see OnExt4
@@ -136,12 +137,17 @@ func (m *Mix) drawSeed(d *draw) plan {
 		return p
 	}
 	d.drawAvoided()
-	p := m.drawWithSites(d)
 	if len(d.avoided) > 0 {
-		p.faults = m.withoutAvoided(d, p.faults)
 		m.avoided.Store(d.seed(), d.avoided)
 	}
-	m.keepTombstones(&p)
+	p, hasEpisodes := m.drawEpisodes(d)
+	if !hasEpisodes {
+		p = m.drawWithSites(d)
+		if len(d.avoided) > 0 {
+			p.faults = m.withoutAvoided(d, p.faults)
+		}
+		m.keepTombstones(&p)
+	}
 	m.outlastStaleness(d, &p)
 	p.posix = m.drawPOSIX(d, p)
 	return p

@@ -32,8 +32,9 @@ type observation struct {
 	takeovers [][]string // see triggers.OnlyOf
 	started   string     // the template of a node's first line
 	visits    []sites.Visits
-	states    []string // in order
-	starts    int      // of nodes after faults
+	states    []string      // in order
+	starts    int           // of nodes after faults
+	length    time.Duration // of the faults phase
 }
 
 // observe reads a run directory. A trial that failed may have left only a part of it, so errors only lessen the result.
@@ -64,6 +65,7 @@ func observe(runDir string) (seen observation) {
 	}
 	seen.takeovers = takeoverLines(run.Events, began, lines)
 	seen.starts = countStarts(run.Events)
+	seen.length = run.Manifest.Faults
 
 	states := stateSet{}
 	for _, v := range seen.visits {
@@ -176,7 +178,7 @@ func (seen observation) cost(trial plan) float64 {
 		usualNodes        = 3       // The other figures are for a cluster of this size.
 	)
 	operations := float64(seen.Statistics.Operations) * (1 + float64(trial.ValueSize)/bytesPerOperation)
-	inUsualCluster := perTrial + perSecond*trial.Duration.Seconds() + operations
+	inUsualCluster := perTrial + perSecond*cmp.Or(trial.Duration, seen.length).Seconds() + operations
 	inOwnCluster := inUsualCluster * float64(harnessNodes+trial.Nodes) / (harnessNodes + usualNodes)
 	return inOwnCluster + perStart*float64(seen.starts)
 }

@@ -170,7 +170,7 @@ func (m *Mix) Requested() (all, skipped, required []string) {
 // shaped the vocabulary.
 func (r request) appliedTo(drawn faults) (words faults) {
 	for _, f := range drawn {
-		f.IfSupported = slices.Contains(r.optional, f.Family)
+		f.IfSupported = slices.Contains(r.optional, f.Family) || slices.Contains(r.optional, f.second().Name)
 		words = append(words, f)
 	}
 	if r.asked.MaxSkew > 0 && words.has(fault.skewsClocks) {

@@ -16,7 +16,7 @@ func TestSomeSeedsLowerAllSettings(t *testing.T) {
 		c.Trial.Target.Settings = append(c.Trial.Target.Settings, harness.Setting{Name: name, Values: []string{"1000", "1", "10"}})
 		lowest[name] = "1"
 	}
-	trials := drawAll(t, c, 200, 1, nil)
+	trials := withPatterns(drawAll(t, c, 400, 1, nil))[:200]
 	// Independent choices would give fewer than one.
 	if joint := len(xslices.Filter(trials, func(trial spec.Trial) bool { return maps.Equal(trial.Settings, lowest) })); joint < 40 || joint > 80 {
 		t.Errorf("%d of %d seeds lower all settings, want about 60", joint, len(trials))

@@ -32,6 +32,7 @@ func New(ctx context.Context, c Config) *Mix {
 	if varies := m.setFaults(ctx, c, size); varies {
 		m.learner = newLearner(newAvoidance(m.target.Claim, c.KeepsGoing))
 		m.allowOptionalSeeds(ctx, c)
+		m.episodes = m.newEpisodeSpace()
 	}
 	return m
 }

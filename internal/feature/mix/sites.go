@@ -39,7 +39,7 @@ func (k knownSite) oddity() (rank int) {
 	if k.trial.Age > 0 {
 		rank += isOld
 	}
-	if k.trial.faults.siteTriggers() > 0 {
+	if k.trial.faults.siteTriggers() > 0 || k.trial.faults.has(fault.isEpisode) {
 		rank += hasSiteTriggers
 	}
 	return rank

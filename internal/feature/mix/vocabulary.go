@@ -34,6 +34,7 @@ const (
 	upgrades     // if the target has another version
 	liveness     // if it claims to be available with a quorum
 	betweenRoles // if the target has several groups of nodes
+	seconds      // accompany the outage of an episode
 	noFaults     // unless faults were requested
 )
 
@@ -112,6 +113,9 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 	if !virtual || programs.Unmodified(target) { // a Program.Run gets them only by name
 		v[diskErrors] = supported(wordsFor(family.DiskError))
 	}
+	v[seconds] = xslices.Filter(supported(wordsFor(family.Second)), func(w option[word]) bool {
+		return !w.value.row().Exits || len(v[diskErrors]) > 0
+	})
 	if len(target.Moments) > 0 {
 		v[namedSteps] = v[triggered]
 	}
