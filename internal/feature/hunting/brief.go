@@ -79,6 +79,9 @@ func (d Description) addPass(s *summary.Summary) {
 	}
 	s.NotTested = slices.Concat(d.caveats, d.neverHeld, vacuous, d.gaps, d.unused)
 	d.addTested(s, "")
+	if episodes := d.result.episodes.headline(); episodes != "" {
+		s.Add("episodes", episodes)
+	}
 	code := d.result.Code
 	if code == nil {
 		return

@@ -178,7 +178,7 @@ func (r Result) gaps() (clauses []string) {
 			clauses = append(clauses, oneline.Error(reason))
 		}
 	}
-	return append(clauses, r.skipped...)
+	return slices.Concat(clauses, r.skipped, r.episodes.gaps())
 }
 
 // leaders returns the figures that apply to the system.
@@ -196,6 +196,7 @@ func (r Result) leaders() (figures rows) {
 }
 
 func (r Result) coverage() (figures rows) {
+	figures.add("episodes", r.episodes.headline())
 	if r.RunTwice > 0 && r.Nondeterminism == "" {
 		figures.add("determinism check", plural.Count(r.RunTwice, "seed")+" run twice, with identical histories")
 	}

@@ -107,6 +107,7 @@ func (d Description) page(seeds findings.Tally) findings.Hunt {
 	}
 	page.NotTested = slices.Concat(d.caveats, d.neverHeld, d.gaps, d.unused, d.setbackLines())
 	page.Coverage = slices.Concat(d.coverage, d.leaders, d.known).lines()
+	page.Episodes = r.episodes.grids()
 	if code := r.Code; code != nil {
 		page.Functions, page.ErrorPaths, page.Rare = code.Functions, code.ErrorPaths, code.Rare
 	}

@@ -70,7 +70,8 @@ type Result struct {
 	// Interrupted reports whether the hunt's context ended.
 	Interrupted bool
 
-	scripted bool // whether the faults were those of a scenario
+	episodes *episodeTally // nil in a result that no hunt has made
+	scripted bool          // whether the faults were those of a scenario
 
 	leaderFaults int  // those that LeaderChanges is a part of
 	elections    *int // nil unless the nodes log them

@@ -86,6 +86,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	}
 	result := totals.result()
 	result.Code, result.replaced = codeCoverage(&totals.code, s.profileDir), series.Mix.Replaced()
+	result.episodes.possible, result.episodes.ruledOut = series.Mix.Episodes()
 	result.accountFor(series.Mix.Requested())
 	result.listUnused(unused)
 	if series.Mix.IgnoresDeletes() {

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/findings"
@@ -60,7 +61,7 @@ func newTally(target string, firstSeed uint64, options Options) *tally {
 	return &tally{
 		options: options, began: time.Now(), workloads: workloadTally{}, sometimes: map[string]bool{},
 		Result: Result{
-			Target: target, FirstSeed: firstSeed, advice: map[checker.Conformance][]summary.Row{},
+			Target: target, FirstSeed: firstSeed, episodes: newEpisodeTally(), advice: map[checker.Conformance][]summary.Row{},
 			Avoided: map[string]int{}, Allowed: map[string]int{}, Faults: map[string]int{}, Vacuous: map[string]int{}, Undecided: map[string]int{}, NotRun: map[string]int{},
 		},
 	}
@@ -110,6 +111,9 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 		return "", run.NoManifest
 	}
 	t.Trials++
+	if manifest.Version >= fileversion.EpisodesTrial { // Other runs are not worth reading.
+		t.episodes.add(run.Dir)
+	}
 	t.code.AddTrial(filepath.Join(run.Dir, history.LogsDir))
 	violations := run.Result.Foremost(manifest.Claim)
 	unexpected := run.Result.Unexpected(manifest.Claim)

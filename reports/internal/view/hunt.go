@@ -28,6 +28,7 @@ type huntPage struct {
 	LeftOut                                          string
 	Tried                                            []Chart
 	NotTested, Coverage, Functions, ErrorPaths, Rare []string
+	Episodes                                         []findings.Grid
 }
 
 type seedRow struct {
@@ -46,6 +47,9 @@ func WriteHunt(path string, h findings.Hunt) error {
 		Name: Clean(h.Target, 200), Subtitle: Clean(h.Subtitle, 200), Banner: NewBanner(h.Verdict, Clean(h.Reason, 1000)), Counts: CleanAll(h.Counts),
 		Tried:     []Chart{triedChart("Faults", h.Faults, h.All), triedChart("Workloads", h.Workloads, h.All)},
 		NotTested: clean(h.NotTested), Coverage: clean(h.Coverage), Functions: clean(h.Functions), ErrorPaths: clean(h.ErrorPaths), Rare: clean(h.Rare),
+	}
+	for _, grid := range h.Episodes { // The names of custom faults are the user's text.
+		shown.Episodes = append(shown.Episodes, findings.Grid{Title: Clean(grid.Title, 200), Header: clean(grid.Header), Rows: CleanAll(grid.Rows)})
 	}
 	rows := xslices.Map(h.Seeds, func(s findings.Seed) seedRow {
 		row := seedRow{
