@@ -23,7 +23,7 @@ type proof struct {
 	steps   func(scene)
 }
 
-var proofs = slices.Concat(hashikvProofs)
+var proofs = slices.Concat(hashikvProofs, etcdkvProofs)
 
 func TestScenario(t *testing.T) {
 	for _, p := range proofs {
