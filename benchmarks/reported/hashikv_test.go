@@ -88,11 +88,14 @@ var hashikvProofs = []proof{
 		s.expectCount(s.Leader(), 1)
 	}},
 	{"unverified-read", hashikv("8192"), "stale read", func(s scene) {
-		old, _, _ := s.roles()
-		s.must(s.Write(old, "x", 1))
-		s.Cut(old)
-		s.inject("pause:%s:for=6s", old)
-		s.awaitWrite(s.Leader(old), "x", 2)
-		together(20, func(int) { s.Read(old, "x") }) // they race with the check of the lease
+		for round := range int64(3) { // the reads race with the old leader's check of its lease
+			old, _, _ := s.roles()
+			s.awaitWrite(old, "x", 2*round)
+			s.Cut(old)
+			s.inject("pause:%s:for=6s", old)
+			s.awaitWrite(s.Leader(old), "x", 2*round+1)
+			together(20, func(int) { s.Read(old, "x") })
+			s.Heal()
+		}
 	}},
 }

@@ -23,7 +23,7 @@ type proof struct {
 	steps   func(scene)
 }
 
-var proofs = slices.Concat(hashikvProofs, etcdkvProofs)
+var proofs = slices.Concat(hashikvProofs, etcdkvProofs, gossipkvProofs)
 
 func TestScenario(t *testing.T) {
 	for _, p := range proofs {

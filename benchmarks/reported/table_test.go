@@ -38,5 +38,8 @@ func TestTable(t *testing.T) {
 		if want := service + "/target.yaml:bug=" + name; target != want {
 			t.Errorf("%s has the target %s, want %s", name, target, want)
 		}
+		if file, err := os.ReadFile(service + "/target.yaml"); err != nil || !strings.Contains(string(file), "- "+name+"\n") {
+			t.Errorf("the target file of %s lacks the option %s (%v)", service, name, err)
+		}
 	}
 }
