@@ -198,7 +198,10 @@ func (d *director) strike(ctx context.Context, e episodePick) (hit blow, err err
 			return hit, err
 		}
 	}
-	if e.Moment == episode.Recovered && !d.isInstant(hit.second) {
+	switch {
+	case d.isInstant(hit.second): // The outage should meet the operation at some point of its work.
+		d.rest(ctx, logDuration(d.random, time.Millisecond, burst))
+	case e.Moment == episode.Recovered:
 		d.rest(ctx, burst)
 	}
 	if e.outage != nil {
