@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -45,7 +46,12 @@ func runWithVisits(t *testing.T, file string) string {
 func TestSeedsAimAtVisitedSites(t *testing.T) {
 	testtier.Full(t, "draws a thousand trials")
 	usual, rare := runWithVisits(t, "example.com/store/wal/wal.go"), runWithVisits(t, "example.com/store/snap/snap.go")
-	const rareIndex = 3
+	// A seed can repeat the faults of a pattern, but not episodes, whose length is not known beforehand.
+	const earliest = 3
+	first := drawAll(t, packageConfig(), 20, 1, func(int) string { return usual })
+	rareIndex := earliest + slices.IndexFunc(first[earliest:], func(trial spec.Trial) bool {
+		return !strings.Contains(trial.Nemesis, "episode:")
+	})
 	runDir := func(index int) string { return map[bool]string{false: usual, true: rare}[index == rareIndex] }
 	trials := drawAll(t, packageConfig(), 500, 1, runDir)
 	if diff := cmp.Diff(flagsOf(trials), flagsOf(drawAll(t, packageConfig(), 500, 16, runDir))); diff != "" {
