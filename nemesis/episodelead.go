@@ -27,7 +27,7 @@ func (d *director) validateElections() error {
 	switch {
 	case d.stage.Leader == nil:
 		return errors.New("the target does not say which node leads")
-	case len(d.stage.Cluster.Nodes()) < fewestVoters:
+	case len(d.nodes()) < fewestVoters:
 		return errors.New("the cluster is too small for an election")
 	case d.stuck && d.failover == 0:
 		return errors.New("no node has taken over from a leader")
@@ -49,7 +49,7 @@ func (d *director) cut(ctx context.Context, shape Shape, order []cluster.Node, l
 // isolate cuts the leader off.
 func (d *director) isolate(ctx context.Context, leader cluster.Node) (number int, err error) {
 	shape := partition.Shapes[slices.IndexFunc(partition.Shapes, func(s Shape) bool { return s.Leader })]
-	return d.cut(ctx, shape, shape.place(leader, d.stage.Cluster.Nodes()), leader)
+	return d.cut(ctx, shape, shape.place(leader, d.nodes()), leader)
 }
 
 // cutLinks cuts some links, if there are any.
@@ -58,7 +58,7 @@ func (d *director) cutLinks(ctx context.Context, name string, links []cluster.Li
 		return 0, nil
 	}
 	shape := Shape{Name: name, Choose: func([]cluster.Node) Victims { return Victims{Links: links} }}
-	return d.cut(ctx, shape, d.stage.Cluster.Nodes(), "")
+	return d.cut(ctx, shape, d.nodes(), "")
 }
 
 // causeElection cuts the leader off until another node leads, and returns that one.
@@ -128,7 +128,7 @@ func (d *director) readReplica(ctx context.Context, node cluster.Node) (read boo
 // caught up, and that those outside the quorum are behind it. Then it cuts the leader off, and leaves the other nodes only
 // their links to the node, so that none of them can collect a majority of the votes.
 func (d *director) promote(ctx context.Context, node, leader cluster.Node) (read bool) {
-	nodes := d.stage.Cluster.Nodes()
+	nodes := d.nodes()
 	others := shuffled(d.random, without(nodes, []cluster.Node{node, leader}))
 	outside := others[majority(nodes)-2:] // The leader and the node are part of the quorum.
 	narrowing, err := d.cutLinks(ctx, "bare-quorum", between([]cluster.Node{leader}, outside))

@@ -93,7 +93,7 @@ func (d *director) playAll(ctx context.Context) {
 	d.give(cue.Light)
 	stop := d.validateStage()
 	if stop == nil {
-		d.serving = xslices.Filter(d.stage.Cluster.Nodes(), func(node cluster.Node) bool { return d.stage.Serves(node, slowestUpdate) })
+		d.serving = xslices.Filter(d.nodes(), func(node cluster.Node) bool { return d.stage.Serves(node, slowestUpdate) })
 	}
 	for i, e := range d.schedule.episodes {
 		d.random = rand.New(rand.NewPCG(seed, uint64(i)))
@@ -125,7 +125,7 @@ func (d *director) validateStage() error {
 	switch {
 	case d.stage.Serves == nil || d.stage.Updated == nil:
 		return errors.New("episodes follow the clients of a workload, and the trial has none")
-	case len(d.topology.Groups(d.stage.Cluster.Nodes())) > 1:
+	case len(d.topology.Groups(d.nodes())) > 1:
 		return errors.New("episodes need a system whose nodes are all alike, and this one has several roles")
 	}
 	return nil
@@ -221,7 +221,7 @@ func (d *director) isInstant(number int) bool {
 
 // strikeAtTrigger arms the outage, and waits until it has begun. Rare lines follow other faults, so it does not wait for service.
 func (d *director) strikeAtTrigger(ctx context.Context, e episodePick) (hit blow, err error) {
-	f := d.draw(*e.outage, e.outage.shapes[0], shuffled(d.random, d.stage.Cluster.Nodes()))
+	f := d.draw(*e.outage, e.outage.shapes[0], shuffled(d.random, d.nodes()))
 	f.pinned = false
 	delete(d.late, f.moment)
 	d.waiting = append(d.waiting, f)
@@ -238,7 +238,7 @@ func (d *director) strikeAtTrigger(ctx context.Context, e episodePick) (hit blow
 
 // orderFor returns the nodes in a random order, with the leader where the victims need it.
 func (d *director) orderFor(victims episode.Victims, leader cluster.Node) []cluster.Node {
-	order := shuffled(d.random, d.stage.Cluster.Nodes())
+	order := shuffled(d.random, d.nodes())
 	if leader == "" || !victims.NeedLeader() {
 		return order
 	}
@@ -314,7 +314,7 @@ func (d *director) meanwhile(ctx context.Context, e episodePick, hit blow) {
 	if e.second != nil && e.second.family.row().LosesReply {
 		return // The replies have been lost.
 	}
-	if hit.outage != 0 && 2*len(hit.victims) >= len(d.stage.Cluster.Nodes()) { // Nothing may happen, so it can be short.
+	if hit.outage != 0 && 2*len(hit.victims) >= len(d.nodes()) { // Nothing may happen, so it can be short.
 		d.rest(ctx, logDuration(d.random, time.Millisecond, d.usualFailover()))
 		return
 	}
@@ -354,6 +354,9 @@ func (d *director) release(ctx context.Context, hit blow) {
 		d.finish(ctx, hit.second)
 	}
 }
+
+// nodes returns the nodes among which episodes choose their victims, and cause elections.
+func (d *director) nodes() []cluster.Node { return d.stage.Cluster.Nodes() }
 
 // give records a cue.
 func (d *director) give(c cue.Cue, nodes ...cluster.Node) { d.stage.Record(c.At(nodes...)) }
