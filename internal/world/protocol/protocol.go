@@ -254,7 +254,7 @@ const (
 	// Immediate requests block the whole program, because C code or a signal handler made them.
 	// They are the last of a turn.
 	Immediate
-	// Failed requests have got EIO at a breakpoint. They are only traced, and get no reply.
+	// Failed requests have got EIO at a breakpoint. They are not executed, and get no reply.
 	Failed
 )
 

@@ -18,7 +18,7 @@ const Fault cluster.Fault = "site"
 // MaxBreakpoints is how many site triggers can wait at the same time.
 const MaxBreakpoints = 16
 
-// FailedCall is the shape of an eio fault that makes the call at a site fail, and leaves the disk as it is.
+// FailedCall is the shape of an eio fault that makes the call at a site fail, while the disk works for all others.
 const FailedCall = "call"
 
 // StalledGoroutine is the shape of a pause that stalls only the goroutine at a site.

@@ -78,6 +78,21 @@ func (f *File) BeginSync(from, to int64, dataOnly bool) *Sync {
 	return s
 }
 
+// FailSync makes one sync of a range fail, as if the disk had errors for only that call. The contents
+// of the file may change; see eviction.
+func (f *File) FailSync(from, to int64) error {
+	d := f.disk
+	d.mu.Lock()
+	fault := NewFault(cluster.SyncErrors, d.random)
+	d.mu.Unlock()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err := fault.Fail(f.content.BeginFlush(from, to)); err != nil {
+		return err
+	}
+	return fault.End(f.content)
+}
+
 // BeginSyncDir starts an fsync of the directory with the given ID.
 func (d *Disk) BeginSyncDir(id uint64) *Sync {
 	s := d.beginSync()

@@ -33,7 +33,7 @@ func (t *Table) do(c *syscalls.Call) (uintptr, error) {
 	case unix.SYS_MREMAP:
 		return t.mremap(c)
 	case unix.SYS_MSYNC:
-		return 0, t.msync(pages(c.Args[0], c.Args[1]), c.Int(2))
+		return 0, t.msync(pages(c.Args[0], c.Args[1]), c.Int(2), (*inode).syncData)
 	case unix.SYS_MINCORE:
 		return 0, markResident(c)
 	case unix.SYS_MLOCK, unix.SYS_MLOCK2, unix.SYS_MUNLOCK, unix.SYS_MLOCKALL, unix.SYS_MUNLOCKALL:

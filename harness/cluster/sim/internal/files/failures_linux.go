@@ -5,6 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
 )
 
@@ -21,12 +22,21 @@ func (t *Table) doTraced(c *syscalls.Call) (uintptr, error) {
 	return value, err
 }
 
-// TraceFailure records a call that a fault has failed before it reached the disk.
-func (t *Table) TraceFailure(c *syscalls.Call) {
+// Fail records a call that a fault has failed at its site. Only a sync has an effect: it drops its pages.
+func (t *Table) Fail(c *syscalls.Call) error {
 	if trace := t.disk.config.Trace; trace.Traces() {
 		call, name := t.describeCall(c)
 		trace.Failed(call, t.disk.relative(name), trace.Caller())
 	}
+	switch c.Trap {
+	case unix.SYS_FSYNC, unix.SYS_FDATASYNC:
+		if f, err := t.file(c.Int(0)); err == nil {
+			return f.node.failSync(0, lossy.End)
+		}
+	case unix.SYS_MSYNC:
+		return t.msync(pages(c.Args[0], c.Args[1]), c.Int(2), (*inode).failSync)
+	}
+	return nil
 }
 
 // describeCall returns a noun for a call that can get a disk error, and the path of its file.

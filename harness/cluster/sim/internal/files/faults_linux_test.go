@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
 )
 
 func TestPowerLossKeepsOnlyWhatWasSynced(t *testing.T) {
@@ -140,6 +141,18 @@ func TestFailedSyncIsNotRepeated(t *testing.T) {
 	p.must(unix.SYS_PWRITE64, fd, []byte("later"), cluster.Sector)
 	p.restart(cluster.Unsynced)
 	p.wantTree(map[string]string{"file": "old"})
+}
+
+func TestSyncThatFailsAtItsSiteIsNotRepeated(t *testing.T) {
+	wantOutcomes(t, func(p *process) string {
+		fd := p.durable("file", "old")
+		p.must(unix.SYS_PWRITE64, fd, []byte("new"), 0)
+		p.check(p.table.Fail(&syscalls.Call{Trap: unix.SYS_FSYNC, Args: [6]uintptr{uintptr(fd)}}))
+		p.must(unix.SYS_FSYNC, fd)
+		cached := p.readFile(cwd, "file")
+		p.restart(cluster.Unsynced)
+		return cached + ", then " + p.readFile(cwd, "file")
+	}, "new, then old", "old, then old")
 }
 
 func TestSyncTakesEffectAfterItsDuration(t *testing.T) {

@@ -54,8 +54,8 @@ func (t *Table) changeMapping(c *syscalls.Call) error {
 	return nil
 }
 
-// msync makes the part of each file that is mapped in the range durable.
-func (t *Table) msync(area mapping, flags int) error {
+// msync calls sync for the part of each file that is mapped in the range.
+func (t *Table) msync(area mapping, flags int, sync func(n *inode, from, to int64) error) error {
 	const both = unix.MS_SYNC | unix.MS_ASYNC
 	if !isPageAligned(area.start) || flags&^(both|unix.MS_INVALIDATE) != 0 || flags&both == both {
 		return unix.EINVAL
@@ -64,7 +64,7 @@ func (t *Table) msync(area mapping, flags int) error {
 		if flags&unix.MS_SYNC == 0 || !m.shared || m.readOnly {
 			continue
 		}
-		if err := m.file.node.sync(m.offset, m.offset+int64(m.end-m.start), true); err != nil {
+		if err := sync(m.file.node, m.offset, m.offset+int64(m.end-m.start)); err != nil {
 			return err
 		}
 	}

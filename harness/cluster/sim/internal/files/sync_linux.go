@@ -36,6 +36,25 @@ func (n *inode) sync(from, to int64, dataOnly bool) (err error) {
 	return n.disk.await(running)
 }
 
+// syncData is sync with the rule of fdatasync.
+func (n *inode) syncData(from, to int64) error { return n.sync(from, to, true) }
+
+// failSync drops the dirty pages in a range of a file; see lossy.File.FailSync.
+func (n *inode) failSync(from, to int64) error {
+	if !n.faulty() || n.backing == nil {
+		return nil
+	}
+	if err := n.absorb(0, lossy.End); err != nil {
+		return err
+	}
+	file, err := n.openFaulty()
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return file.FailSync(from, to)
+}
+
 // traceSyncEnd records the result of a sync.
 func (n *inode) traceSyncEnd(err error) {
 	if n.faulty() {

@@ -148,7 +148,9 @@ func (p *Process) execute(c *call) {
 	switch {
 	case c.request.Kind == protocol.Failed:
 		p.announceCaller(&c.request)
-		p.kernel.Files().TraceFailure(&system)
+		if err := p.kernel.Files().Fail(&system); err != nil {
+			p.config.Kernel.Escaped(fmt.Sprintf("had a sync fail, whose pages the simulation could not drop (%v)", err))
+		}
 	case !signature.Known:
 		escape = syscalls.Unsupported(system.Trap)
 	case system.Trap == protocol.Lookup:
