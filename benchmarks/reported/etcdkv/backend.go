@@ -4,6 +4,8 @@ import (
 	"time"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/rashomon-io/rashomon/benchmarks/reported/internal/records"
 )
 
 var bucket = []byte("state")
@@ -16,6 +18,7 @@ type backend struct {
 }
 
 func openBackend(path string) *backend {
+	check(records.Rewrite(path))
 	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: time.Second})
 	check(err)
 	check(db.Update(func(tx *bolt.Tx) error {

@@ -1,5 +1,5 @@
 // Hashikv is a linearizable key-value store on hashicorp/raft. Its state is in memory, and its log in bbolt.
-// Followers forward every request to the leader.
+// Followers forward every request to the leader. It exits if it cannot write its log.
 package main
 
 import (

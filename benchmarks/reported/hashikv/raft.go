@@ -4,12 +4,10 @@ import (
 	"maps"
 	"net"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
 const (
@@ -22,11 +20,6 @@ type config struct {
 	id, dir, raftListen string
 	raftPeers           map[string]string
 	snapshotThreshold   uint64
-}
-
-type logStore interface {
-	raft.LogStore
-	raft.StableStore
 }
 
 // openRaft starts the node from its directory. At the first start, all peers become voters.
@@ -64,13 +57,6 @@ func openRaft(c config, state raft.FSM) (*raft.Raft, error) {
 		}
 	}
 	return raft.NewRaft(settings, state, logs, logs, snapshots, transport)
-}
-
-func openLog(dir string) (logStore, error) {
-	if memoryLog.On() {
-		return raft.NewInmemStore(), nil
-	}
-	return raftboltdb.NewBoltStore(filepath.Join(dir, "raft.db"))
 }
 
 func voters(peers map[string]string) raft.Configuration {

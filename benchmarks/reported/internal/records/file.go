@@ -29,6 +29,23 @@ func Replace(path string, data []byte) (*os.File, error) {
 	return file, nil
 }
 
+// Rewrite makes what a file seems to hold durable, if it exists. After a failed sync, the kernel's cache may have
+// pages that the disk lacks, and that no later sync writes.
+func Rewrite(path string) error {
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	file, err := Replace(path, data)
+	if err != nil {
+		return err
+	}
+	return file.Close()
+}
+
 func install(file *os.File, path string, data []byte) error {
 	if _, err := file.Write(data); err != nil {
 		return err
