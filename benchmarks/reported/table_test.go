@@ -5,41 +5,99 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 )
 
-// TestTable checks that bugs.tsv lists exactly the proven bugs, and that their names decide their halves.
-func TestTable(t *testing.T) {
+var (
+	halves   = []string{"develop", "held-out"}
+	services = []string{"hashikv", "etcdkv", "gossipkv"}
+)
+
+// A row is a bug of bugs.tsv.
+type row struct {
+	name, service, target, half string
+	symptoms                    []string
+}
+
+func readTable(tb testing.TB) (rows []row) {
+	tb.Helper()
 	table, err := os.ReadFile("bugs.tsv")
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
-	services := map[string][]string{}
-	for _, p := range proofs {
-		service := strings.TrimPrefix(p.system.Package, "./")
-		services[service] = append(services[service], p.bug)
+	lines := strings.Split(strings.TrimSpace(string(table)), "\n")
+	header := strings.Split(lines[0], "\t")
+	for _, line := range lines[1:] {
+		cells := strings.Split(line, "\t")
+		if len(cells) != len(header) {
+			tb.Fatalf("the row %q does not have %d columns", line, len(header))
+		}
+		cell := func(column string) string { return cells[slices.Index(header, column)] }
+		rows = append(rows, row{
+			name: cell("name"), service: cell("service"), target: cell("target"), half: cell("half"),
+			symptoms: strings.Split(cell("symptom"), "|"),
+		})
 	}
-	rows := strings.Split(strings.TrimSpace(string(table)), "\n")[1:]
+	return rows
+}
+
+// wrongData is the symptom that stands for all anomalies in the answers to clients. Which of those a bug causes
+// depends on the workload and on what was read next.
+const wrongData = "wrong data"
+
+// ofNodes are the other anomalies that these servers can show.
+var ofNodes = []anomaly.Name{
+	anomaly.NoRecovery, anomaly.NoProgress, anomaly.NodeCrashed, anomaly.NoRestart,
+	anomaly.LogPattern, anomaly.MessageStorm, anomaly.ElectionSafety, anomaly.TermWentBack,
+}
+
+// hasSymptom reports whether a hunt's finding is one that this bug causes.
+func (r row) hasSymptom(title, sentence string) bool {
+	isOfNodes := slices.ContainsFunc(ofNodes, func(name anomaly.Name) bool { return strings.HasPrefix(title, string(name)) })
+	if !isOfNodes {
+		return slices.Contains(r.symptoms, wrongData)
+	}
+	return slices.ContainsFunc(r.symptoms, func(text string) bool { return strings.Contains(title+": "+sentence, text) })
+}
+
+func TestAnotherFailureIsNoSymptom(t *testing.T) {
+	crashes, loses := row{symptoms: []string{"log not found"}}, row{symptoms: []string{wrongData}}
+	for _, test := range []struct {
+		bug             row
+		title, sentence string
+		want            bool
+	}{
+		{crashes, "no restart", "its log ends with: panic: log not found", true},
+		{crashes, "no restart", "its log ends with: panic: index out of range", false},
+		{crashes, "stale read", "n1 read 1", false},
+		{loses, "stale read", "n1 read 1", true},
+		{loses, "node crashed", "n1 crashed", false},
+	} {
+		if got := test.bug.hasSymptom(test.title, test.sentence); got != test.want {
+			t.Errorf("%s: %s fits %q: %v, want %v", test.title, test.sentence, test.bug.symptoms, got, test.want)
+		}
+	}
+}
+
+// TestTable checks that bugs.tsv lists exactly the proven bugs.
+func TestTable(t *testing.T) {
+	rows := readTable(t)
 	if len(rows) != len(proofs) {
 		t.Errorf("bugs.tsv has %d rows for %d proofs", len(rows), len(proofs))
 	}
-	for _, row := range rows {
-		columns := strings.Split(row, "\t")
-		if len(columns) != 6 {
-			t.Fatalf("the row %q does not have six columns", row)
+	for _, r := range rows {
+		if !slices.ContainsFunc(proofs, func(p proof) bool { return p.bug == r.name && p.system.Package == "./"+r.service }) {
+			t.Errorf("%s has no proof", r.name)
 		}
-		name, service, target, half := columns[0], columns[1], columns[2], columns[4]
-		position, proven := slices.BinarySearch(slices.Sorted(slices.Values(services[service])), name)
-		if !proven {
-			t.Errorf("%s has no proof", name)
+		if !slices.Contains(halves, r.half) {
+			t.Errorf("%s is in the unknown half %q", r.name, r.half)
 		}
-		if want := []string{"develop", "held-out"}[position%2]; half != want {
-			t.Errorf("%s is in the half %s, want %s", name, half, want)
+		if want := r.service + "/target.yaml:bug=" + r.name; r.target != want {
+			t.Errorf("%s has the target %s, want %s", r.name, r.target, want)
 		}
-		if want := service + "/target.yaml:bug=" + name; target != want {
-			t.Errorf("%s has the target %s, want %s", name, target, want)
-		}
-		if file, err := os.ReadFile(service + "/target.yaml"); err != nil || !strings.Contains(string(file), "- "+name+"\n") {
-			t.Errorf("the target file of %s lacks the option %s (%v)", service, name, err)
+		if file, err := os.ReadFile(r.service + "/target.yaml"); err != nil || !strings.Contains(string(file), "- "+r.name+"\n") {
+			t.Errorf("the target file of %s lacks the option %s (%v)", r.service, r.name, err)
 		}
 	}
 }

@@ -1,20 +1,18 @@
 package unseen
 
 import (
-	"bytes"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/goccy/go-yaml"
+	"github.com/rashomon-io/rashomon/benchmarks/internal/hunts"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/testtier"
@@ -57,52 +55,6 @@ func TestBugsAreHarmful(t *testing.T) {
 	}
 }
 
-// processorTime returns what a process and the children that it has waited for have used; see proc_pid_stat(5).
-func processorTime(pid int) (total time.Duration) {
-	const firstTime, tick = 11, 10 * time.Millisecond // after the name
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	for i := firstTime; i < min(firstTime+4, len(fields)); i++ {
-		var ticks time.Duration
-		_, _ = fmt.Sscan(fields[i], &ticks)
-		total += ticks * tick
-	}
-	return total
-}
-
-var finding = regexp.MustCompile(`(?m)^\s*seed \d+: .*`)
-
-var allowed = regexp.MustCompile(`(?m)^.* \(allowed\)$`)
-
-// hunt returns the first finding of a default hunt within the budget, or "", and the processor time until then.
-func hunt(b *testing.B, binary, target string) (found string, took time.Duration) {
-	b.Helper()
-	run := exec.CommandContext(b.Context(), binary, "hunt", target, fmt.Sprint("--seed=", *firstSeed), "--parallel=1")
-	run.Dir = b.TempDir()
-	output, err := os.Create(filepath.Join(run.Dir, "output"))
-	run.Stdout, run.Stderr = output, output
-	if err := errors.Join(err, run.Start(), output.Close()); err != nil {
-		b.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- run.Wait() }()
-	var text []byte
-	for found == "" && took < *budget {
-		time.Sleep(200 * time.Millisecond)
-		over := len(ended) > 0
-		took = max(took, processorTime(run.Process.Pid))
-		text, _ = os.ReadFile(output.Name())
-		text = allowed.ReplaceAll(text, nil)
-		found = strings.TrimSpace(string(finding.Find(text)))
-		if over && found == "" {
-			b.Fatalf("the hunt has ended early:\n%s", text)
-		}
-	}
-	_ = run.Process.Signal(os.Interrupt) // it may have ended
-	<-ended
-	return found, took
-}
-
 // command returns the binary to measure.
 func command(t testing.TB) string {
 	t.Helper()
@@ -141,30 +93,25 @@ func BenchmarkHunt(b *testing.B) {
 // huntStore returns the store's row of the table.
 func huntStore(b *testing.B, binary, store string) string {
 	file, bugs := bugsOf(b, store)
-	// The first run compiles the store, which does not count.
-	if output, _ := execute(b, binary, "run", file, "--nemesis=none", "--duration=1s"); !strings.Contains(output, "PASS: ") {
-		b.Fatal(output)
-	}
+	hunts.Hunt{Binary: binary, Target: file, Seed: *firstSeed}.Compile(b)
 	var times []time.Duration
 	var missed []string
 	for _, bug := range bugs {
 		b.Run(bug, func(b *testing.B) {
-			found, took := hunt(b, binary, file+":bug="+bug)
-			b.Log(found)
-			b.ReportMetric(float64(min(len(found), 1)), "found")
+			hunt := hunts.Hunt{Binary: binary, Target: file + ":bug=" + bug, Seed: *firstSeed}
+			found, took := hunt.First(b, hunts.Limit{Budget: *budget, POSIX: true})
 			b.ReportMetric(took.Seconds(), "cpu-s")
-			if found == "" {
+			if found == nil {
+				b.ReportMetric(0, "found")
 				missed = append(missed, "`"+bug+"`")
-			} else {
-				times = append(times, took)
+				return
 			}
+			b.Logf("seed %d: %s", found.Seed, found.Title)
+			b.ReportMetric(1, "found")
+			times = append(times, took)
 		})
 	}
-	median, alarms := "", "not run"
-	slices.Sort(times)
-	if len(times) > 0 {
-		median = fmt.Sprintf("%.0f", (times[(len(times)-1)/2]+times[len(times)/2]).Seconds()/2)
-	}
+	median, alarms := hunts.Median(times), "not run"
 	b.Run("correct", func(b *testing.B) {
 		output, _ := execute(b, binary, "hunt", file, fmt.Sprint("--seed=", *firstSeed), fmt.Sprint("--seeds=", *correctSeeds), "--parallel=1", "--keep-going")
 		if !strings.Contains(output, "PASS: ") {
