@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
-// The weights of the ranking were chosen with mutants of benchmarks/mutation/servers.
+// The weights of the ranking were chosen with bugs that were edited into etcd and NATS.
 const (
 	// maxLines limits the lines of an explanation, and minScore is the least score of one. Lower ones are mostly chance.
 	maxLines = 15
