@@ -1,9 +1,11 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -21,22 +23,37 @@ func (t *trialPlan) hasEpisodes() bool {
 	return ok && schedule.Requested().Episodes > 0
 }
 
-// An episodeLoad follows the cues of episodes.
+// replaysCues reports whether the nemesis repeats the cues of an earlier run.
+func (t *trialPlan) replaysCues() bool {
+	replay, ok := t.Nemesis.(interface{ Requested() requested.Faults })
+	return ok && replay.Requested().Cues
+}
+
+// An episodeLoad follows the cues of episodes, or those that an ordinary schedule borrows from them.
 type episodeLoad struct {
 	load   *clientload.Load
 	guests *guests.Guests // nil if the trial issues only recorded operations, or has no harmless ones
 	// endsPhase means that the faults phase ends with the last episode, because nobody has chosen its length.
 	endsPhase bool
+	// ofSchedule means that the cues are those of an ordinary schedule or of its replay.
+	ofSchedule bool
+	cued       *cuedPlan // nil if the trial's nemesis is played as it is
+
+	hasFollowed atomic.Bool // some cue
 }
 
-// newEpisodeLoad returns nil unless the trial has episodes. The load must not have started.
+// newEpisodeLoad returns nil unless the trial may have cues. The load must not have started.
 func newEpisodeLoad(w *workers) *episodeLoad {
 	t := w.trial
-	if !t.hasEpisodes() {
+	e := &episodeLoad{load: w.load, endsPhase: t.automatic.duration, ofSchedule: !t.hasEpisodes()}
+	heartbeat := t.heartbeat()
+	deletes := t.Deletes > 0 && slices.Contains(w.clients.optional, history.Delete)
+	if heartbeat != nil {
+		e.cued = cmp.Or(t.cuedReplay(), t.cuedSchedule(deletes && heartbeat.Registers))
+	}
+	if e.ofSchedule && e.cued == nil && !t.replaysCues() {
 		return nil
 	}
-	e := &episodeLoad{load: w.load, endsPhase: t.automatic.duration}
-	heartbeat := t.heartbeat()
 	if heartbeat == nil { // as in a replay of recorded operations
 		return e
 	}
@@ -52,7 +69,7 @@ func newEpisodeLoad(w *workers) *episodeLoad {
 		Do:        w.load.Do,
 		Now:       w.load.Recorder.Now,
 		Registers: heartbeat.Registers,
-		Deletes:   t.Deletes > 0 && slices.Contains(w.clients.optional, history.Delete),
+		Deletes:   deletes,
 		ReadAll:   heartbeats,
 		Spares:    func(key string) bool { return t.leavesKeysUnread() && w.unread.Has(key) },
 	})
@@ -67,6 +84,13 @@ func newEpisodeLoad(w *workers) *episodeLoad {
 // follow records the event of a cue, and acts on it.
 func (e *episodeLoad) follow(ctx context.Context, event history.Event, endPhase func(cause error)) {
 	e.load.Note(event)
+	e.hasFollowed.Store(true)
+	if cue.Of(event) == cue.Read && e.ofSchedule && e.guests != nil {
+		for _, node := range event.Nodes {
+			e.guests.ReadReplica(ctx, node)
+		}
+		return
+	}
 	switch cue.Of(event) {
 	case cue.Full:
 		e.load.Focus.Expect(0)

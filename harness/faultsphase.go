@@ -34,7 +34,10 @@ type faultsPhase struct {
 	course   *course
 	load     *clientload.Load
 	drivers  *driverLoad  // nil if the target has none
-	episodes *episodeLoad // nil if the nemesis has none
+	episodes *episodeLoad // nil if the nemesis gives no cues
+	// readReplicas, if not nil, heals the faults and ends the phase with reads of their victims.
+	readReplicas func(ctx context.Context, leaders *leaderQuery, began time.Duration, heal func() error) error
+
 	pacer    *faultPacer
 	changer  *membership.Changer
 	gated    gated
@@ -71,7 +74,12 @@ func (p *faultsPhase) inject(ctx, clean context.Context, leaders *leaderQuery) (
 	}
 	usedUp := p.operations > 0 && p.load.Counts().All() >= int64(p.operations)
 	p.measured.loadEnded = usedUp || p.load.Finished()
-	return heal
+	hadWholeLength := phase.Err() == nil && !p.measured.loadEnded
+	if p.readReplicas == nil || !hadWholeLength {
+		return heal
+	}
+	err := p.readReplicas(phase, leaders, began, heal)
+	return func() error { return err }
 }
 
 // await returns when the phase has had its length, which the pacer may extend, or when the load has ended.

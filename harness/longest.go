@@ -35,7 +35,11 @@ func (t *trialPlan) longestFaults() time.Duration {
 	_, duration := t.faultsForClaim()
 	failovers := pacing.MaxWaits * t.failoverTimeout()
 	recorded := xslices.Sum(t.Waits, func(wait history.Wait) time.Duration { return wait.Length })
-	return duration + failovers + t.longestRestart() + recorded
+	longest := duration + failovers + t.longestRestart() + recorded
+	if t.automatic.duration { // for reading the replicas
+		longest += (pacing.MaxWarmUp + t.Quiet + longest + cmp.Or(t.Recovery, defaultRecovery)) / timePerReadingTime
+	}
+	return longest
 }
 
 // longestRestart covers one wait for restarted nodes to serve.

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/project"
 	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
 )
@@ -77,7 +78,7 @@ func (t *trialPlan) manifest() history.Manifest {
 	if driverrun.IsScenario(m) || t.isUnloaded() || newClaim { // Earlier releases would give another verdict.
 		m.Version = fileversion.SupervisedTrial
 	}
-	if t.hasEpisodes() {
+	if t.hasEpisodes() || t.replaysCues() {
 		m.Version = fileversion.EpisodesTrial
 	}
 	settings.Copy(settings.InManifest(&m), settings.InTrial(&t.Trial))
@@ -152,8 +153,8 @@ func (f *manifestFile) finish(recorded *history.Run, measured *measurements) err
 }
 
 // needsVersion4 reports whether release 0.7.0 would misread the event. It would replay a held write on any port,
-// and does not know shared terms.
+// and knows neither shared terms nor cues.
 func needsVersion4(e history.Event) bool {
 	heldOnPort := e.Write != nil && e.Port != ""
-	return heldOnPort || e.Type == leadership.SharedTermEvent
+	return heldOnPort || e.Type == leadership.SharedTermEvent || cue.Of(e) != ""
 }

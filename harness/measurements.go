@@ -25,6 +25,7 @@ type measurements struct {
 	// The faults phase sets these.
 	faults       time.Duration // its length, without the waits of a paced schedule
 	loadEnded    bool          // whether the workload or Operations ended it
+	readingTime  time.Duration // that it had for reading the replicas; zero unless its ordinary schedule gave cues
 	onlyMeasured bool          // whether the trial only measured the system for a comparison
 }
 

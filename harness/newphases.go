@@ -46,6 +46,11 @@ func (r *run) newFaultsPhase(clean context.Context, s source, episodes *episodeL
 	if s, ok := t.Nemesis.(scenario); ok {
 		p.steps = r.steps(s)
 	}
+	if episodes != nil && episodes.cued != nil {
+		p.nemesis = episodes.cued.nemesis
+		p.length = episodes.cued.length
+		p.readReplicas = replicaReading{faultsPhase: p, trial: t, sampler: r.sampler}.run
+	}
 	return p
 }
 

@@ -194,6 +194,9 @@ func (p *faultPacer) timing() Timing {
 	if pacer := p.current.Load(); pacer != nil {
 		if waits, adapted := pacer.Waits(); adapted {
 			timing.Paced, timing.Waits = true, waits
+			if p.measured.readingTime > 0 {
+				timing.Waits = append(waits, history.Wait{Length: p.measured.readingTime})
+			}
 		}
 	}
 	return timing

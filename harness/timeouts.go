@@ -70,7 +70,8 @@ func (t *resolver) applyDefaults() error {
 		return errors.New("trial: Timeouts must not be negative")
 	}
 	for _, wait := range t.Waits {
-		if wait.Length <= 0 || wait.Fault < 1 {
+		forReads := wait == history.Wait{Length: wait.Length}
+		if wait.Length <= 0 || wait.Fault < 1 && !forReads {
 			return fmt.Errorf("trial: invalid entry %v in Waits (want a fault number of at least 1 and a positive length)", wait)
 		}
 	}

@@ -10,10 +10,16 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 )
 
 // backgroundSpan is the number of other faults after which a background fault ends.
 const backgroundSpan = 3
+
+// hiddenPauses is how many pauses of the leader come with a jump of its clock, if reads wait at it. Each is a race between
+// those reads and the timer that deposes the leader.
+const hiddenPauses = 3
 
 // inBackground reports whether the word's faults run beside the others instead of taking turns with
 // them. That holds for clock faults without explicit timing, because a wrong clock seldom does harm
@@ -78,17 +84,38 @@ func (s Schedule) hideAbsences(foreground, background []fault, rng *rand.Rand) {
 	if !wholeClock || ownTiming {
 		return
 	}
-	hidden := map[*Family]bool{}
+	hidden := map[*Family]int{}
+	var behind time.Duration
 	for i, outage := range foreground {
 		row, f := outage.family.row(), &background[i] // Without overlap, both lists are in the order of time.
 		deposes := outage.shape.Leader && outage.moment == noMoment && (row.Freezes() || row.Cuts && !outage.clients && outage.shape.cutsBothWays())
-		if !deposes || hidden[outage.family] || !f.family.row().BoundedSkew {
+		asked := s.asks && row.Freezes()
+		most := 1
+		if asked {
+			most = hiddenPauses
+		}
+		if !deposes || hidden[outage.family] >= most || !f.family.row().BoundedSkew {
 			continue
 		}
-		hidden[outage.family] = true
+		hidden[outage.family]++
+		foreground[i].asked = asked
 		f.shape, f.mode = Roles("leader")[0], jumpMode
-		f.Effect = wrong(cluster.Clock{Offset: -longJump(rng)})
+		if !s.asks {
+			behind = 0
+		}
+		behind += longJump(rng) // The victim's clock may still be behind, and must not jump forward.
+		f.Effect = wrong(cluster.Clock{Offset: -behind})
 		f.begin = outage.begin + time.Microsecond // The player then knows whom the outage has hit.
+	}
+}
+
+// askVictims sends reads of recent updates to the victims of a fault that is meant to have those. Just before the fault, they
+// renew a lease and open connections. Just before its end, they wait on those connections, and are the first thing that a victim
+// sees. The workers' requests need a new connection after each timeout, so they come later.
+func (p *player) askVictims(ctx context.Context, f fault) {
+	if f.asked {
+		p.stage.Record(cue.Ask.At(f.hit.Nodes...))
+		concurrently.Sleep(ctx, burst)
 	}
 }
 

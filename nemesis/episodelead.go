@@ -104,10 +104,7 @@ func (d *director) readReplicas(ctx context.Context) {
 
 func (d *director) readReplica(ctx context.Context, node cluster.Node) (read bool) {
 	for range promotionTries {
-		if d.validateElections() != nil || !d.awaitService(ctx) {
-			return false
-		}
-		leader, err := d.awaitAnyLeader(ctx)
+		leader, err := d.awaitServingLeader(ctx)
 		if err != nil {
 			return false
 		}
@@ -120,6 +117,17 @@ func (d *director) readReplica(ctx context.Context, node cluster.Node) (read boo
 		}
 	}
 	return false
+}
+
+// awaitServingLeader returns the leader that a promotion has to replace, or why none can begin.
+func (d *director) awaitServingLeader(ctx context.Context) (cluster.Node, error) {
+	if err := d.validateElections(); err != nil {
+		return "", err
+	}
+	if !d.awaitService(ctx) {
+		return "", errUnrecovered
+	}
+	return d.awaitAnyLeader(ctx)
 }
 
 // promote tries to replace the leader by a node, and has the data read if that succeeds.

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/requested"
 )
 
-// An episodeReplay repeats the faults of a run that had episodes, and gives their cues at the recorded times.
+// An episodeReplay repeats the faults of a run that had cues, and gives those at the recorded times.
 type episodeReplay struct {
 	replay
 	cues []history.Event // with their times since the faults phase began
@@ -32,12 +32,14 @@ func withCues(faults replay, events []history.Event, began time.Duration) harnes
 
 // Requested returns what a trial must know of the replay.
 func (r episodeReplay) Requested() requested.Faults {
-	return requested.Faults{Episodes: xslices.Count(r.cues, func(e history.Event) bool { return cue.Of(e) == cue.End })}
+	return requested.Faults{Cues: true, Episodes: xslices.Count(r.cues, func(e history.Event) bool { return cue.Of(e) == cue.End })}
 }
 
 // Play implements harness.Nemesis. A cue may take its time, so the cues have a goroutine of their own.
 func (r episodeReplay) Play(ctx context.Context, stage harness.Stage) error {
-	stage.Announce = nil
+	if r.Requested().Episodes > 0 { // Their cues set the load.
+		stage.Announce = nil
+	}
 	began := time.Now()
 	defer concurrently.Start(ctx, func(ctx context.Context) {
 		for _, e := range r.cues {

@@ -172,6 +172,7 @@ type fault struct {
 	victimRole string         // see history.Event.Role
 	leaderless bool           // the shape would have aimed at the leader, or spared it, and there is none, ever
 	background bool           // it runs beside the faults that take turns; see pick.inBackground
+	asked      bool           // its victims get reads as it begins and ends; see askVictims
 	quick      bool           // nothing may delay its heal
 	pinned     bool           // its order already has the leader where its shape expects it
 	ordered    bool           // by a step of a scenario, so it must hit all of its victims

@@ -88,6 +88,7 @@ type Schedule struct {
 	episodes []episodePick // in their order
 	cases    cases.Timing
 	limits   limits
+	asks     bool // whether reads may be sent to a paused leader; see WithCues
 
 	// These are set by ForClaim.
 	lossBound        time.Duration

@@ -216,6 +216,7 @@ func (p *player) next(ctx context.Context, check *livenessCheck) bool {
 	}
 	switch {
 	case s.heal:
+		p.askVictims(ctx, p.inForce[s.fault.number])
 		p.heal(ctx, s.fault.number)
 	case s.fault.timing.Measure:
 		p.measure(ctx, s.fault)
@@ -241,6 +242,7 @@ func (p *player) inject(ctx context.Context, f fault) {
 		p.hold(ctx, f)
 		return
 	}
+	p.askVictims(ctx, f)
 	if f.family.row().Maintenance {
 		f.counts = map[history.Counter]int64{}
 	}

@@ -77,7 +77,8 @@ type Derived struct {
 	RecoveryTimeout time.Duration `json:"recovery_timeout_ns,omitempty"`
 }
 
-// A Wait postpones one step of a fault schedule and all later steps.
+// A Wait postpones one step of a fault schedule and all later steps. One that has only a Length is the time for reading the
+// replicas after the last fault.
 type Wait struct {
 	Fault  int  // number of the fault, from 1
 	Heal   bool // whether the step heals the fault instead of injecting it
@@ -86,6 +87,9 @@ type Wait struct {
 
 // String returns the form that [ParseWaits] reads, such as "heal1=17.2s".
 func (w Wait) String() string {
+	if w.Fault == 0 {
+		return fmt.Sprintf("reads=%v", w.Length)
+	}
 	step := Inject
 	if w.Heal {
 		step = Heal
@@ -96,7 +100,7 @@ func (w Wait) String() string {
 // maxWait is the longest wait that ParseWaits accepts.
 const maxWait = 24 * time.Hour
 
-var waitSyntax = regexp.MustCompile(`^(inject|heal)([1-9][0-9]{0,8})=(.+)$`)
+var waitSyntax = regexp.MustCompile(`^(?:(inject|heal)([1-9][0-9]{0,8})|reads)=(.+)$`)
 
 // ParseWaits parses a comma-separated list such as "heal1=17.2s,inject2=800ms".
 func ParseWaits(text string) ([]Wait, error) {
@@ -106,14 +110,14 @@ func ParseWaits(text string) ([]Wait, error) {
 		if parts == nil {
 			return nil, fmt.Errorf("%q is not a wait (want a step and a duration, such as heal1=17.2s or inject2=800ms)", word)
 		}
-		fault, _ := strconv.Atoi(parts[2]) // the pattern admits only small numbers
+		fault, _ := strconv.Atoi(parts[2]) // the pattern admits only small numbers, and none for the reads
 		length, err := time.ParseDuration(parts[3])
 		if err != nil || length <= 0 || length > maxWait {
 			return nil, fmt.Errorf("%q: want a positive duration of at most %v", word, maxWait)
 		}
 		wait := Wait{Fault: fault, Heal: parts[1] == string(Heal), Length: length}
 		if slices.ContainsFunc(waits, func(w Wait) bool { return w.Fault == wait.Fault && w.Heal == wait.Heal }) {
-			return nil, fmt.Errorf("%s%d is listed twice", parts[1], fault)
+			return nil, fmt.Errorf("%s is listed twice", strings.TrimSuffix(parts[0], "="+parts[3]))
 		}
 		waits = append(waits, wait)
 	}

@@ -14,7 +14,10 @@ import (
 // Caveats returns what the trial was asked to test and did not. Every line that states a verdict
 // includes them.
 func Caveats(run *history.Run, s statistics.Statistics, firstLoss time.Duration) counts.Caveats {
-	return slices.Concat(uninjectedFamilies(run), unreachableFamilies(run, firstLoss), failoverCaveats(run, s), notReadBack(run), worldLimits(run), unusedOperations(run))
+	return slices.Concat(
+		uninjectedFamilies(run), unreachableFamilies(run, firstLoss), failoverCaveats(run, s), notReadBack(run), unreadReplicas(run),
+		worldLimits(run), unusedOperations(run),
+	)
 }
 
 // worldLimits quotes the errors that concern neither a fault nor a node, but what the world could not provide.

@@ -17,3 +17,22 @@ func TestACutoffShortensOnlyOptionalWaits(t *testing.T) {
 		}
 	})
 }
+
+func TestSpareTimeEndsBeforeWhatMustFollow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		end := time.Now().Add(time.Minute + ForFinalReads)
+		for _, c := range []struct {
+			limits Limits
+			want   time.Duration
+		}{
+			{Limits{}, time.Hour},
+			{Limits{Deadline: end}, 50 * time.Second},
+			{Limits{Cutoff: end}, 50 * time.Second},
+			{Limits{Deadline: end, Virtual: true}, time.Hour},
+		} {
+			if got := c.limits.Spare(time.Hour, 10*time.Second); got != c.want {
+				t.Errorf("%+v: got %v, want %v", c.limits, got, c.want)
+			}
+		}
+	})
+}

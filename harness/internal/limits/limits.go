@@ -85,6 +85,15 @@ func (l Limits) Affords(wait time.Duration) bool {
 	return l.Virtual || l.Fits(wait, ForFinalReads)
 }
 
+// Spare returns how much of a wait that the trial can do without leaves time for what must follow it, and for the final reads.
+func (l Limits) Spare(wait, following time.Duration) time.Duration {
+	if l.Virtual {
+		return wait
+	}
+	l.Deadline = cmp.Or(l.Deadline, l.Cutoff)
+	return l.AtMost(wait, following+ForFinalReads)
+}
+
 // Settle is how long the final reads are repeated without progress, unless the claim needs longer.
 func (l Limits) Settle() time.Duration { return cmp.Or(l.Requested.Settle, settle.DefaultTimeout) }
 

@@ -19,7 +19,7 @@ const (
 	Run = 2 // trial.json, history.jsonl, nemesis.jsonl and replica logs
 	// SupervisedTrial is that of trial.json if release 0.6.0 would misread the run; docs/reference/formats.md lists the cases.
 	SupervisedTrial = 3
-	// EpisodesTrial is that of trial.json if release 0.7.0 would misread the events: those of episodes,
+	// EpisodesTrial is that of trial.json if release 0.7.0 would misread the events: those of episodes and other cues,
 	// of a term that several nodes have won, and of a write that was held on one port.
 	EpisodesTrial = 4
 	Result        = 1

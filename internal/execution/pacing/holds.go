@@ -59,9 +59,10 @@ type experience struct {
 	stoodStill bool
 	// fixed means that the system did not replace a leader that a plain fault had removed.
 	fixed         bool
-	cutFailedOver bool // under a partition in both directions
-	shortened     bool // a hold, before the failover time was known
-	essential     int  // holds so far
+	cutFailedOver bool          // under a partition in both directions
+	underCut      time.Duration // the slowest such failover to a node that was seen to lead
+	shortened     bool          // a hold, before the failover time was known
+	essential     int           // holds so far
 }
 
 // learn takes the failover of a disruption into account, if it had one.
@@ -74,6 +75,17 @@ func (p *Pacer) learn(d *disruption) {
 	p.slowest[class] = max(p.slowest[class], seen-d.injected)
 	p.tested[class.family] = p.tested[class.family] || d.hitsLeader
 	p.cutFailedOver = p.cutFailedOver || d.fault.Of().Cuts && !class.oneWay && (d.hitsLeader || !p.config.HasLeader)
+	if d.successor != "" && d.fault.Of().Cuts && !class.oneWay {
+		p.underCut = max(p.underCut, seen-d.injected)
+	}
+}
+
+// FailoverUnderCut returns the longest time that the system has needed to replace a leader that was cut off in both
+// directions, or 0 if it never has.
+func (p *Pacer) FailoverUnderCut() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.underCut
 }
 
 // untested reports whether a fault has removed a leader, and no fault of its family has lasted until a

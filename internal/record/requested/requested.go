@@ -28,6 +28,8 @@ type Faults struct {
 	Timed bool
 	// Episodes is their number. Their faults are among the Words.
 	Episodes int
+	// Cues means that the faults are a replay that repeats some cues, of episodes or of an ordinary schedule.
+	Cues bool
 	// Cases is the timing of a comparison's faults. Its Hold is zero in other schedules.
 	Cases cases.Timing
 }

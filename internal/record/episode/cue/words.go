@@ -23,7 +23,7 @@ func Describe(e history.Event) string {
 	case Light:
 		return "clients send only around faults, and in short pulses"
 	case Away:
-		return "the episode's victims are " + nodes
+		return "the victims are " + nodes
 	case Delete:
 		return "deleting old keys via " + nodes
 	case Ask:
