@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
 )
@@ -156,5 +157,14 @@ func (f *manifestFile) finish(recorded *history.Run, measured *measurements) err
 // and knows neither shared terms nor cues.
 func needsVersion4(e history.Event) bool {
 	heldOnPort := e.Write != nil && e.Port != ""
-	return heldOnPort || e.Type == leadership.SharedTermEvent || cue.Of(e) != ""
+	return heldOnPort || waitsForAnyCall(e) || e.Type == leadership.SharedTermEvent || cue.Of(e) != ""
+}
+
+// waitsForAnyCall reports whether an event is that of a fault whose site trigger names no line.
+func waitsForAnyCall(e history.Event) bool {
+	if e.Moment == nil {
+		return false
+	}
+	point, _ := faulttext.ParsePoint(e.Moment.Site) // A log trigger has none.
+	return point.Any != ""
 }

@@ -20,7 +20,7 @@ const (
 	// SupervisedTrial is that of trial.json if release 0.6.0 would misread the run; docs/reference/formats.md lists the cases.
 	SupervisedTrial = 3
 	// EpisodesTrial is that of trial.json if release 0.7.0 would misread the events: those of episodes and other cues,
-	// of a term that several nodes have won, and of a write that was held on one port.
+	// of a term that several nodes have won, of a write that was held on one port, and of a site trigger without a line.
 	EpisodesTrial = 4
 	Result        = 1
 	Comparison    = 1

@@ -171,7 +171,7 @@ func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Eve
 	f := e.fault
 	described := cause.Event{Text: f.String(), Kind: identity.Of(f.Event), Node: cmp.Or(f.Nodes...), Time: f.Begin}
 	if f.Moment != nil && f.Moment.Writer != "" {
-		if point, err := faulttext.ParsePoint(f.Moment.Site); err == nil {
+		if point, err := faulttext.ParsePoint(f.Moment.Site); err == nil && point.Any == "" {
 			described.Node, described.Calls = f.Moment.Writer, []string{inspect.DescribeCall("?", path.Base(point.File), point.Line)}
 		}
 	}

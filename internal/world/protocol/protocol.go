@@ -202,7 +202,9 @@ type Breakpoint struct {
 	Visits int32 // that are left, of which the last one stops; 0 if it is not set
 	Line   int32
 	After  bool
-	File   FileName // the last elements of the path
+	// Kind, if not 0, makes each operation of that kind a visit, whatever its line.
+	Kind SiteKind
+	File FileName // the last elements of the path
 }
 
 // The results of Break. From FirstStall on, the goroutine must call Stall with the result.

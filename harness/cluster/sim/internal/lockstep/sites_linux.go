@@ -5,6 +5,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/world/protocol"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
@@ -34,6 +35,17 @@ func (s *Sites) Break(b sites.Breakpoint) (cancel func(), err error) {
 var siteKinds = [...]sites.Kind{
 	protocol.ReadSite: sites.Read, protocol.WriteSite: sites.Write, protocol.SyncSite: sites.Sync,
 	protocol.NetworkSite: sites.Network, protocol.LockSite: sites.Lock, protocol.ChannelSite: sites.Channel,
+}
+
+// kindOf returns the kind of the sites of some calls, or 0.
+func kindOf(calls faulttext.Calls) protocol.SiteKind {
+	switch calls {
+	case faulttext.Syncs:
+		return protocol.SyncSite
+	case faulttext.Changes:
+		return protocol.WriteSite
+	}
+	return 0
 }
 
 // site returns the program's site with an index.
@@ -77,7 +89,7 @@ func (p *Process) updateBreakpoints() {
 		}
 		h.UsedBreakpoints = int32(i) + 1
 		if b != p.breakpoints[i] {
-			*shared = protocol.Breakpoint{Line: int32(b.Line), After: b.After, Visits: int32(b.Visit)}
+			*shared = protocol.Breakpoint{Line: int32(b.Line), After: b.After, Kind: kindOf(b.Any), Visits: int32(b.Visit)}
 			shared.File.Length = uint8(copy(shared.File.Bytes[:], b.File))
 		}
 	}

@@ -201,27 +201,44 @@ func simLeave(site int32) {
 	simDelay(site, true)
 }
 
-// simBreak counts a visit for the breakpoints of a site, and asks the harness what to do at those that it reaches.
+// simBreak counts a visit for the breakpoints of a site. It returns whether the call must fail.
 func simBreak(site int32, after bool) (fail bool) {
 	h, s := simHeader(), simSite(site)
 	for i := int32(0); i < h.UsedBreakpoints; i++ {
-		b := &h.Breakpoints[i]
-		if b.Line != s.Line || b.After != after || b.Visits == 0 || !simEndsWith(&s.File, &b.File) {
-			continue
-		}
-		b.Visits--
-		if b.Visits > 0 {
-			continue
-		}
-		ask := simCall{trap: protocol.Break, args: [6]uintptr{uintptr(i), uintptr(site - 1)}, immediate: true}
-		if outcome := ask.forward(); outcome == protocol.Fail {
-			fail = true
-		} else if outcome >= protocol.FirstStall {
-			wait := simCall{trap: protocol.Stall, args: [6]uintptr{uintptr(outcome)}}
-			wait.forward()
+		if b := &h.Breakpoints[i]; b.Line == s.Line && b.After == after && simEndsWith(&s.File, &b.File) {
+			fail = simVisit(i, site) || fail
 		}
 	}
 	return fail
+}
+
+// simBreakAtKind is like simBreak, for the breakpoints of all operations of the site's kind.
+func simBreakAtKind(site int32, after bool) (fail bool) {
+	h := simHeader()
+	for i := int32(0); i < h.UsedBreakpoints; i++ {
+		if b := &h.Breakpoints[i]; b.Kind == simSite(site).Kind && b.After == after {
+			fail = simVisit(i, site) || fail
+		}
+	}
+	return fail
+}
+
+// simVisit counts a visit for a breakpoint, and asks the harness what to do if that was the last one.
+func simVisit(breakpoint, site int32) (fail bool) {
+	b := &simHeader().Breakpoints[breakpoint]
+	if b.Visits == 0 {
+		return false
+	}
+	if b.Visits--; b.Visits > 0 {
+		return false
+	}
+	ask := simCall{trap: protocol.Break, args: [6]uintptr{uintptr(breakpoint), uintptr(site - 1)}, immediate: true}
+	outcome := ask.forward()
+	if outcome >= protocol.FirstStall {
+		wait := simCall{trap: protocol.Stall, args: [6]uintptr{uintptr(outcome)}}
+		wait.forward()
+	}
+	return outcome == protocol.Fail
 }
 
 // simEndsWith reports whether the last elements of a path are those of suffix.
@@ -247,7 +264,7 @@ func (c *simCall) doAtSite() int {
 		most = len(found)
 	}
 	sites, fail := simEnterSites(kind, found[:most])
-	if fail {
+	if len(sites) > 0 && simBreakAtKind(sites[0], false) || fail { // A sync has several sites, but is one visit.
 		mp := acquirem()
 		c.send(protocol.Failed, 0) // also without a trace, which must not change the run
 		releasem(mp)
@@ -256,6 +273,9 @@ func (c *simCall) doAtSite() int {
 	result := c.do()
 	for _, site := range sites {
 		simLeave(site)
+	}
+	if len(sites) > 0 {
+		simBreakAtKind(sites[0], true)
 	}
 	return result
 }
