@@ -69,6 +69,7 @@ func newEpisodeLoad(w *workers) *episodeLoad {
 		Do:        w.load.Do,
 		Now:       w.load.Recorder.Now,
 		Registers: heartbeat.Registers,
+		Keys:      heartbeat.Keys,
 		Deletes:   deletes,
 		ReadAll:   heartbeats,
 		Spares:    func(key string) bool { return t.leavesKeysUnread() && w.unread.Has(key) },

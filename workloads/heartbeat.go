@@ -5,7 +5,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/record/kvop"
 	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
@@ -152,12 +154,30 @@ func (w *KV) heartbeat() *heartbeat.Plan {
 	return &heartbeat.Plan{
 		Update: func(_ int, value int64) history.Operation { return request(kv.Put, value) },
 		Read:   func(int, string) history.Operation { return request(kv.Get, 0) },
+		Keys: &heartbeat.Keys{
+			Changes: kvChanges,
+			Read:    func(key string) history.Operation { return kvRequest(kv.Get, key, 0).Operation(kvNamespace) },
+		},
 		Completed: func(o *history.Operation, observed bool) {
 			if observed {
 				w.known.count(w.known.prefix(0), o)
 			}
 		},
 	}
+}
+
+// kvChanges returns the single keys that an operation of the kv workload may have changed.
+func kvChanges(o *history.Operation) (changes []heartbeat.Change) {
+	request, err := kvop.ParseRequest(o)
+	if err != nil {
+		return nil
+	}
+	for step := range request.Steps() {
+		if removes := step.Kind == kv.Delete && !step.Prefix; removes || step.Kind == kv.Put {
+			changes = append(changes, heartbeat.Change{Key: step.Key, Removes: removes})
+		}
+	}
+	return changes
 }
 
 // observedValues keeps the observers' values apart from those that a *Transactions counts.
@@ -171,5 +191,17 @@ func (t *Transactions) heartbeat() *heartbeat.Plan {
 	return &heartbeat.Plan{
 		Update: func(slot int, value int64) history.Operation { return step(slot, true, observedValues+value) },
 		Read:   func(slot int, _ string) history.Operation { return step(slot, false, 0) },
+		Keys: &heartbeat.Keys{
+			Changes: t.changes,
+			Read:    func(key string) history.Operation { return transact([]MicroOp{{Does: t.does(false), Key: key}}) },
+		},
 	}
+}
+
+// changes returns the keys that a transaction updates.
+func (t *Transactions) changes(o *history.Operation) []heartbeat.Change {
+	transaction, _ := t.asked(o.Input) // Any other operation changes no key.
+	return xslices.FilterMap(transaction, func(step MicroOp) (heartbeat.Change, bool) {
+		return heartbeat.Change{Key: step.Key}, step.Does == t.does(true)
+	})
 }

@@ -14,14 +14,17 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 )
 
 // These limit the operations of one cue.
 const (
 	mostDeletes = 3
-	mostAsks    = 3 // at each victim
-	mostReads   = 40
+	mostAsks    = 3 // keys at each victim
+	// asksPerKey gives more chances that a read is served before the victim learns what it has missed.
+	asksPerKey = 2
+	mostReads  = 40
 	// parallel is how many of those are open at once.
 	parallel = 4
 	// mostKeys limits the keys that are remembered. Older ones are forgotten.
@@ -35,7 +38,9 @@ type Config struct {
 	Now func() time.Duration
 	// Registers means that any key can be read, and Deletes that any can be deleted.
 	Registers, Deletes bool
-	// ReadAll, if not nil, returns reads of the data of a workload without registers.
+	// Keys, if not nil, describes the keys of a workload without registers.
+	Keys *heartbeat.Keys
+	// ReadAll, if not nil, returns reads of the data of a workload that has neither.
 	ReadAll func(cluster.Node) []history.Operation
 	// Spares reports whether a key must be left alone.
 	Spares func(key string) bool
@@ -50,6 +55,10 @@ type Guests struct {
 	keys  []*key                         // by their last updates, the oldest first
 	away  time.Duration                  // when the last victims went away
 	since map[cluster.Node]time.Duration // when each unread victim first went away
+	// asked has the nodes that have clients, and answered is the last of them to have served one.
+	asked      map[cluster.Node]bool
+	answered   cluster.Node
+	cancelPoll func() // nil before the first poll
 }
 
 // A key is what the workers have last done to one.
@@ -60,23 +69,59 @@ type key struct {
 }
 
 // New returns the guests of a trial.
-func New(c Config) *Guests { return &Guests{Config: c, since: map[cluster.Node]time.Duration{}} }
-
-// Observe takes note of an update, whoever has sent it.
-func (g *Guests) Observe(o *history.Operation) {
-	if !g.Registers || o.Outcome != history.OK || o.Kind == history.Read {
-		return
+func New(c Config) *Guests {
+	if c.Registers {
+		c.Keys = &heartbeat.Keys{Changes: changeOfRegister, Read: func(key string) history.Operation {
+			return history.Operation{Kind: history.Read, Key: key}
+		}}
 	}
+	return &Guests{Config: c, since: map[cluster.Node]time.Duration{}, asked: map[cluster.Node]bool{}}
+}
+
+func changeOfRegister(o *history.Operation) []heartbeat.Change {
+	if o.Kind == history.Read {
+		return nil
+	}
+	return []heartbeat.Change{{Key: o.Key, Removes: o.Kind == history.Delete}}
+}
+
+// Observe takes note of a completed operation, whoever has sent it.
+func (g *Guests) Observe(o *history.Operation) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.keys = slices.DeleteFunc(g.keys, func(k *key) bool { return k.name == o.Key })
-	g.keys = append(g.keys, &key{name: o.Key, updated: o.Complete, exists: o.Kind != history.Delete})
+	g.asked[o.Node] = true
+	if o.Outcome != history.OK {
+		return
+	}
+	g.answered = o.Node
+	if g.Keys == nil {
+		return
+	}
+	for _, change := range g.Keys.Changes(o) {
+		g.keys = slices.DeleteFunc(g.keys, func(k *key) bool { return k.name == change.Key })
+		g.keys = append(g.keys, &key{name: change.Key, updated: o.Complete, exists: !change.Removes})
+	}
 	g.keys = g.keys[max(len(g.keys)-mostKeys, 0):]
+}
+
+// via returns the node to which the operations for a victim go. One that has no clients is behind those that have.
+func (g *Guests) via(node cluster.Node) cluster.Node {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.asked[node] {
+		return node
+	}
+	return cmp.Or(g.answered, node)
 }
 
 // Follow acts on a cue. It returns when the operations are over, except for those that should wait at a victim.
 func (g *Guests) Follow(ctx context.Context, e history.Event) {
+	if c := cue.Of(e); c != cue.Begin && c != cue.End { // A victim may serve again only after its episode.
+		g.endPoll()
+	}
 	switch cue.Of(e) {
+	case cue.Poll:
+		g.startPoll(ctx, e.Nodes)
 	case cue.Away:
 		g.noteVictims(e.Nodes)
 	case cue.Delete:
@@ -85,8 +130,8 @@ func (g *Guests) Follow(ctx context.Context, e history.Event) {
 		}
 	case cue.Ask:
 		for _, node := range e.Nodes {
-			for _, read := range g.reads(node, g.latest()) {
-				g.asking.Go(func() { _, _ = g.Do(ctx, node, read) }) // The outcome is in the history.
+			for _, read := range slices.Repeat(g.reads(node, g.latest()), asksPerKey) {
+				g.asking.Go(func() { _, _ = g.Do(ctx, g.via(node), read) }) // The outcome is in the history.
 			}
 		}
 	case cue.Read:
@@ -96,8 +141,11 @@ func (g *Guests) Follow(ctx context.Context, e history.Event) {
 	}
 }
 
-// Wait returns when all operations are over.
-func (g *Guests) Wait() { g.asking.Wait() }
+// Wait ends a poll, and returns when all operations are over.
+func (g *Guests) Wait() {
+	g.endPoll()
+	g.asking.Wait()
+}
 
 // issue issues operations until one has no answer, which the others would hardly get either.
 func (g *Guests) issue(ctx context.Context, node cluster.Node, operations []history.Operation) {
@@ -106,7 +154,7 @@ func (g *Guests) issue(ctx context.Context, node cluster.Node, operations []hist
 	for _, o := range operations {
 		group.Go(func() (err error) {
 			if failed.Err() == nil {
-				_, err = g.Do(ctx, node, o)
+				_, err = g.Do(ctx, g.via(node), o)
 			}
 			return err
 		})
@@ -114,12 +162,15 @@ func (g *Guests) issue(ctx context.Context, node cluster.Node, operations []hist
 	_ = group.Wait() // The outcomes are in the history.
 }
 
-// reads returns the reads of some keys or, in a workload without registers, of its data.
+// reads returns the reads of some keys or, in a workload without keys, of its data.
 func (g *Guests) reads(node cluster.Node, keys []string) []history.Operation {
-	if !g.Registers && g.ReadAll != nil {
+	switch {
+	case g.Keys != nil:
+		return xslices.Map(keys, g.Keys.Read)
+	case g.ReadAll != nil:
 		return g.ReadAll(node)
 	}
-	return onKeys(history.Read, keys)
+	return nil
 }
 
 func onKeys(kind history.Kind, keys []string) []history.Operation {
@@ -138,7 +189,7 @@ func (g *Guests) noteVictims(nodes []cluster.Node) {
 // atRest returns the keys to delete: some that the victims have stored, and that nobody has updated for longest. At most
 // half of those are taken, so that others keep the evidence of lost writes.
 func (g *Guests) atRest() []string {
-	if !g.Deletes {
+	if !g.Deletes || !g.Registers {
 		return nil
 	}
 	g.mu.Lock()

@@ -7,10 +7,13 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 )
 
@@ -70,7 +73,8 @@ func TestOnlyKeysAtRestAreDeleted(t *testing.T) {
 	s.expect(t, cue.Away, "n3")
 	s.update(history.Write, "busy", "new")
 	s.expect(t, cue.Delete, "n1", "delete a at n1", "delete b at n1")
-	s.expect(t, cue.Ask, "n3", "read busy at n3", "read gone at n3", "read new at n3")
+	asked := slices.Repeat([]string{"read busy at n3", "read gone at n3", "read new at n3"}, asksPerKey)
+	s.expect(t, cue.Ask, "n3", slices.Sorted(slices.Values(asked))...)
 
 	s.Deletes = false
 	s.expect(t, cue.Delete, "n1")
@@ -102,4 +106,58 @@ func TestOtherWorkloadsAreReadWhole(t *testing.T) {
 	s.expect(t, cue.Away, "n2")
 	s.expect(t, cue.Delete, "n1")
 	s.expect(t, cue.Read, "n2", string(history.ReadAll)+" set at n2")
+}
+
+func TestKeysOfOtherWorkloadsAreRead(t *testing.T) {
+	s := newScript(Config{Deletes: true, Keys: &heartbeat.Keys{
+		Changes: func(o *history.Operation) []heartbeat.Change {
+			return []heartbeat.Change{{Key: o.Key + "1"}, {Key: o.Key + "2"}}
+		},
+		Read: func(key string) history.Operation { return history.Operation{Kind: "get", Key: key} },
+	}})
+	s.update(history.Transact, "x")
+	s.expect(t, cue.Away, "n2")
+	s.expect(t, cue.Delete, "n1")
+	s.expect(t, cue.Read, "n2", "get x1 at n2", "get x2 at n2")
+}
+
+func TestAVictimWithoutClientsIsReadThroughAServer(t *testing.T) {
+	s := newScript(Config{Registers: true})
+	s.Observe(&history.Operation{Kind: history.Write, Key: "a", Node: "n1", Outcome: history.OK})
+	s.Observe(&history.Operation{Kind: history.Write, Key: "b", Node: "n2", Outcome: history.Fail})
+	s.expect(t, cue.Read, "n2", "read a at n2")
+	s.expect(t, cue.Read, "n3", "read a at n1")
+}
+
+func TestAPollEndsAtTheFirstAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newScript(Config{Registers: true})
+		s.update(history.Write, "old", "latest")
+		pollsWithin := func(length time.Duration, err error) int {
+			s.mu.Lock()
+			s.issued, s.err = nil, err
+			s.mu.Unlock()
+			time.Sleep(length)
+			synctest.Wait()
+			return xslices.Count(s.issued, func(o string) bool { return o == "read latest at n2" })
+		}
+		refused := errors.New("no leader")
+		s.err = refused
+		s.Follow(t.Context(), cue.Poll.At("n2"))
+		synctest.Wait()
+		s.Follow(t.Context(), cue.End.At("n2"))
+		if got := pollsWithin(10*pollPause, refused); got != 10 {
+			t.Errorf("a node that refuses got %d reads, want 10", got)
+		}
+		if got := pollsWithin(10*pollPause, nil); got != 1 {
+			t.Errorf("a node that answers got %d reads, want 1", got)
+		}
+		s.err = refused
+		s.Follow(t.Context(), cue.Poll.At("n2"))
+		synctest.Wait()
+		if got := pollsWithin(time.Hour, refused); got != mostPolls-1 {
+			t.Errorf("a node that never answers got %d further reads, want %d", got, mostPolls-1)
+		}
+		s.Wait()
+	})
 }

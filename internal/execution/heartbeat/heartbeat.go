@@ -15,10 +15,26 @@ type Plan struct {
 	OwnKeys bool
 	// Registers means that any key of the workload can be read and written again.
 	Registers bool
+	// Keys, if not nil, lets episodes read what a workload without registers has written.
+	Keys *Keys
 	// CostlyReads means that a read returns all data, so the observers' reads should replace most of the workload's.
 	CostlyReads bool
 	// Completed, if not nil, receives every completed operation of the trial, and whether it was an observation.
 	Completed func(o *history.Operation, observed bool)
+}
+
+// Keys says how the operations of a workload use its keys.
+type Keys struct {
+	// Changes returns what an acknowledged operation may have changed.
+	Changes func(*history.Operation) []Change
+	// Read returns a read of one key.
+	Read func(key string) history.Operation
+}
+
+// A Change is an update of one key.
+type Change struct {
+	Key     string
+	Removes bool
 }
 
 // A Source is a built-in workload whose row has a heartbeat, or a user's type that embeds one.

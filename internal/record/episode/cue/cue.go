@@ -29,6 +29,8 @@ const (
 	Delete Cue = "delete"
 	// Ask sends reads of recent updates to the victims, without waiting for the answers.
 	Ask Cue = "ask"
+	// Poll reads a recent update at some nodes again and again, so that a read meets the moment at which each serves again.
+	Poll Cue = "poll"
 	// Read reads the data through a former victim that now leads.
 	Read Cue = "read"
 	// Unread names the victims that could not be made the leader.

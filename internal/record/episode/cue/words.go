@@ -28,6 +28,8 @@ func Describe(e history.Event) string {
 		return "deleting old keys via " + nodes
 	case Ask:
 		return "reads wait at " + nodes
+	case Poll:
+		return "reading via " + nodes + " until there is an answer"
 	case Read:
 		return "reading the data via the new leader " + nodes
 	case Unread:
