@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 )
 
@@ -39,9 +38,7 @@ func (d *director) validateElections() error {
 
 // cut starts a partition that resets its connections, so that they are usable as soon as it is healed.
 func (d *director) cut(ctx context.Context, shape Shape, order []cluster.Node, leader cluster.Node) (number int, err error) {
-	p := everything(&partition)
-	p.modes = xslices.Filter(p.modes, func(m Mode) bool { return m.Name == string(cluster.Reset) })
-	f := d.draw(p, shape, order)
+	f := d.draw(resettingCut(), shape, order)
 	f.leader = leader
 	return d.start(ctx, f)
 }

@@ -30,6 +30,8 @@ const (
 	serviceLimit = 30 * time.Second
 	// burst is how long clients send at the full rate before a step.
 	burst = 60 * time.Millisecond
+	// manyUpdates is about how long they do that to make a snapshot due.
+	manyUpdates = time.Second
 	// snapshotDelay is the time for a system to notice that a snapshot is due, and to drop its log.
 	snapshotDelay = 2500 * time.Millisecond
 	// lostReplies is how many replies an episode loses. Each has only a chance to be that of an update.
@@ -44,6 +46,7 @@ type director struct {
 	refused  func(injection) bool
 	injected map[int]bool // by fault number
 
+	group    []cluster.Node // in which the episodes play; nil if that is the whole cluster
 	serving  []cluster.Node // before the first episode
 	calm     time.Time      // when a fault was last healed
 	failover time.Duration  // the slowest so far, or 0
@@ -51,8 +54,9 @@ type director struct {
 	unread   []cluster.Node // victims that have not led since, the latest first
 
 	// These belong to the current episode.
-	random *rand.Rand
-	number int // of its last fault
+	random      *rand.Rand
+	number      int  // of its last fault
+	seesNoSteps bool // whether a victim that catches up has not used its disk in time
 }
 
 // playEpisodes is Play for a schedule with episodes.
@@ -93,11 +97,13 @@ func (d *director) playAll(ctx context.Context) {
 	d.give(cue.Light)
 	stop := d.validateStage()
 	if stop == nil {
-		d.serving = xslices.Filter(d.nodes(), func(node cluster.Node) bool { return d.stage.Serves(node, slowestUpdate) })
+		d.chooseGroup(ctx)
+		d.serving = xslices.Filter(d.stage.Cluster.Nodes(), func(node cluster.Node) bool { return d.stage.Serves(node, slowestUpdate) })
 	}
 	for i, e := range d.schedule.episodes {
 		d.random = rand.New(rand.NewPCG(seed, uint64(i)))
 		d.number = firstNumber + i*faultsPerEpisode
+		d.seesNoSteps = false
 		ended := cue.End.At()
 		ended.Detail = e.String()
 		err := stop
@@ -122,19 +128,16 @@ var (
 
 // validateStage returns why no episode can be played, or nil.
 func (d *director) validateStage() error {
-	switch {
-	case d.stage.Serves == nil || d.stage.Updated == nil:
+	if d.stage.Serves == nil || d.stage.Updated == nil {
 		return errors.New("episodes follow the clients of a workload, and the trial has none")
-	case len(d.topology.Groups(d.nodes())) > 1:
-		return errors.New("episodes need a system whose nodes are all alike, and this one has several roles")
 	}
 	return nil
 }
 
 // play plays one episode, and returns its victims.
 func (d *director) play(ctx context.Context, e episodePick) (victims []cluster.Node, err error) {
-	for _, p := range []*pick{e.outage, e.second} {
-		if p != nil && d.refused(p.injection) {
+	for _, p := range e.parts() {
+		if d.refused(p.injection) {
 			return nil, p.unsupported(ctx, d.stage.World)
 		}
 	}
@@ -148,6 +151,9 @@ func (d *director) play(ctx context.Context, e episodePick) (victims []cluster.N
 		d.give(cue.Full)
 		d.give(cue.Ask, hit.victims...)
 		d.rest(ctx, burst)
+	}
+	if err == nil && e.crash != nil {
+		hit.outage, err = d.interruptCatchUp(ctx, *e.crash, hit)
 	}
 	d.release(ctx, hit)
 	if err == nil {
@@ -193,6 +199,10 @@ func (d *director) strike(ctx context.Context, e episodePick) (hit blow, err err
 	if e.outage != nil && !fits {
 		return hit, errors.New("the cluster is too small for its outage")
 	}
+	if e.Moment != episode.Early { // The victims then have whatever reads leave behind: connections, caches and leases.
+		d.give(cue.Ask, hit.victims...)
+		d.rest(ctx, logDuration(d.random, burst/4, 2*burst))
+	}
 	if e.second != nil {
 		if hit.second, err = d.injectSecond(ctx, e, order, hit); err != nil {
 			return hit, err
@@ -217,23 +227,6 @@ func (d *director) strike(ctx context.Context, e episodePick) (hit blow, err err
 func (d *director) isInstant(number int) bool {
 	f, inForce := d.inForce[number]
 	return inForce && f.family.Instant
-}
-
-// strikeAtTrigger arms the outage, and waits until it has begun. Rare lines follow other faults, so it does not wait for service.
-func (d *director) strikeAtTrigger(ctx context.Context, e episodePick) (hit blow, err error) {
-	f := d.draw(*e.outage, e.outage.shapes[0], shuffled(d.random, d.nodes()))
-	f.pinned = false
-	delete(d.late, f.moment)
-	d.waiting = append(d.waiting, f)
-	d.scheduleBreakpoint(f.moment)
-	isWaiting := func(other fault) bool { return other.number == f.number }
-	d.until(ctx, d.failoverLimit()/2, func(time.Duration) bool { return !slices.ContainsFunc(d.waiting, isWaiting) })
-	d.waiting = slices.DeleteFunc(d.waiting, isWaiting)
-	struck, inForce := d.inForce[f.number]
-	if !inForce {
-		return hit, errors.New("its trigger did not come in time")
-	}
-	return blow{victims: []cluster.Node{struck.sighting.node}, outage: f.number}, nil
 }
 
 // orderFor returns the nodes in a random order, with the leader where the victims need it.
@@ -279,8 +272,10 @@ func (d *director) draw(p pick, shape Shape, order []cluster.Node) fault {
 	only := deck{piles: [2][]card{{{p.injection, shape, p.modes}}}}
 	f := only.deal(d.random)
 	d.number++
-	f.number, f.order, f.pinned = d.number, order, true
+	f.number, f.pinned = d.number, true
 	f.begin, f.end = d.now(), d.now()+untilHealed
+	f.scope = d.scopeOf(p)
+	f.order = xslices.Distinct(slices.Concat(order, f.scope.others))
 	return f
 }
 
@@ -322,10 +317,11 @@ func (d *director) meanwhile(ctx context.Context, e episodePick, hit blow) {
 	if hit.outage == 0 {
 		away = nil
 	}
-	if e.Meanwhile == episode.Many { // Reads then also race with the election.
-		d.give(cue.Full)
+	leaderIsAway := slices.Contains(away, hit.leader)
+	if leaderIsAway {
+		d.give(cue.Poll, without(d.nodes(), away)...)
 	}
-	if !d.awaitUpdate(ctx, away, slices.Contains(away, hit.leader)) {
+	if !d.awaitUpdate(ctx, away, leaderIsAway) {
 		return
 	}
 	if through := without(d.stage.Updated(slowestUpdate), hit.victims); len(through) > 0 {
@@ -333,14 +329,14 @@ func (d *director) meanwhile(ctx context.Context, e episodePick, hit blow) {
 	}
 	d.give(cue.Full)
 	if e.Meanwhile == episode.Many {
-		d.rest(ctx, logDuration(d.random, 10*burst, 25*burst))
+		d.rest(ctx, logDuration(d.random, manyUpdates*3/5, manyUpdates*3/2))
 		d.give(cue.Light)
 		d.rest(ctx, snapshotDelay)
 		return
 	}
 	d.rest(ctx, 2*burst)
 	d.give(cue.Light)
-	if !slices.Contains(away, hit.leader) { // The victim may or may not notice that it is alone.
+	if !leaderIsAway { // The victim may or may not notice that it is alone.
 		d.rest(ctx, logDuration(d.random, burst, 2*d.usualFailover()))
 	}
 }
@@ -349,14 +345,14 @@ func (d *director) meanwhile(ctx context.Context, e episodePick, hit blow) {
 func (d *director) release(ctx context.Context, hit blow) {
 	d.finish(ctx, hit.outage)
 	d.give(cue.Light)
+	if hit.outage != 0 {
+		d.give(cue.Poll, hit.victims...)
+	}
 	if _, inForce := d.inForce[hit.second]; inForce {
 		d.rest(ctx, 2*burst)
 		d.finish(ctx, hit.second)
 	}
 }
-
-// nodes returns the nodes among which episodes choose their victims, and cause elections.
-func (d *director) nodes() []cluster.Node { return d.stage.Cluster.Nodes() }
 
 // give records a cue.
 func (d *director) give(c cue.Cue, nodes ...cluster.Node) { d.stage.Record(c.At(nodes...)) }

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // servingStage returns a stage on which every running node serves and accepts updates, as long as works returns true.
@@ -92,6 +93,64 @@ func TestANodeThatNeverLeadsIsNamed(t *testing.T) {
 	})
 }
 
+func TestAVictimIsCrashedWhileItCatchesUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(3)
+		f.lacks = map[cluster.Fault]error{sites.Fault: sites.ErrUnsupported}
+		wantHealed(t, f, parse(t, "episode:leader:pause:return=kill", 0).Play(t.Context(), servingStage(f, 5*time.Minute, always)))
+		restart := []string{"inject partition n1", "heal kill n1", "heal partition n1", "inject kill n1"}
+		want := slices.Concat(
+			[]string{"inject pause n1", "heal pause n1", "inject kill n1"},
+			slices.Repeat(restart, len(crashPoints)-1),
+			[]string{"heal kill n1", "end"},
+		)
+		if got := stepsOf(f); !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+func TestAnEpisodeProvokesItsTrigger(t *testing.T) {
+	for name, test := range map[string]struct {
+		lineAt time.Duration
+		want   []string
+	}{
+		"at once": {time.Millisecond, []string{"inject kill n2", "heal kill n2", "end"}},
+		"later":   {time.Second, []string{"inject partition n1", "inject kill n2", "heal partition n1", "heal kill n2", "end"}},
+		"never":   {time.Hour, []string{"inject partition n1", "heal partition n1", "end its trigger did not come in time"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFake(3)
+			f.says = []said{{test.lineAt, "n2", "elected"}}
+			wantHealed(t, f, parse(t, `episode:writer:kill@log:"elected"`, 0).Play(t.Context(), servingStage(f, 5*time.Minute, always)))
+			if got := stepsOf(f); !slices.Equal(got, test.want) {
+				t.Errorf("%s: got %q, want %q", name, got, test.want)
+			}
+		})
+	}
+}
+
+func TestEpisodesKeepToOneGroup(t *testing.T) {
+	roles := map[cluster.Node]string{"n1": "meta", "n2": "data", "n3": "data", "n4": "data", "n5": "router", "n6": "router"}
+	for leader, want := range map[cluster.Node][]string{
+		"n3": {"data 1/10", "data 3/0", "data 1/0"},
+		"n1": {"router 1/10", "router 2/0", "router 1/0"}, // A dependency is not under test.
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFake(len(roles))
+			f.role = func(node cluster.Node) string { return roles[node] }
+			f.leader = func() (cluster.Node, error) { return leader, nil }
+			stage := servingStage(f, 5*time.Minute, always)
+			stage.Roles = []harness.Role{{Name: "meta", Dependency: true}, {Name: "data"}, {Name: "router", Serves: true}}
+			wantHealed(t, f, parse(t, "episode:leader:partition,episode:all:kill,episode:follower:pause", 0).Play(t.Context(), stage))
+			injected := xslices.Filter(f.events, func(e history.Event) bool { return e.Type == history.Inject })
+			if got := xslices.Map(injected, outline); !slices.Equal(got, want) {
+				t.Errorf("%s leads: got %q, want %q", leader, got, want)
+			}
+		})
+	}
+}
+
 func TestAnInterruptedEpisodeIsHealed(t *testing.T) {
 	for _, after := range []time.Duration{0, burst / 2, 2 * burst, time.Second, 4 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
@@ -129,6 +188,8 @@ func TestWordsOfEpisodes(t *testing.T) {
 		"episode:leader:with=pause":                                           "is an outage",
 		"episode:leader:with=members":                                         "chooses its own nodes",
 		"episode:all:with=lostreply":                                          "a single victim",
+		"episode:leader:kill:return=pause":                                    "choose from serve, lead, kill and powerloss",
+		"episode:all:kill:return=kill":                                        "a single victim",
 		"episode:leader:kill,partition":                                       "would take turns",
 		"episode:leader:kill,overlap":                                         "cannot be combined",
 		"episode:leader:kill,no-kill":                                         "cannot be combined",

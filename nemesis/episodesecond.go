@@ -3,11 +3,13 @@ package nemesis
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/world/portlinks"
 )
 
 // injectSecond injects the episode's second fault, and returns its number.
@@ -46,14 +48,21 @@ func (d *director) injectSecond(ctx context.Context, e episodePick, order []clus
 // the node has requests to forward.
 func (d *director) loseReplies(ctx context.Context, p pick, order []cluster.Node) error {
 	lost := 0
-	for range lostReplies {
+	ports := []string{""}
+	if p.Port = portlinks.Main; p.unsupported(ctx, d.stage.World) == nil { // Forwarded requests are rare among those of a protocol.
+		ports = []string{portlinks.Main, ""}
+	}
+	for i := 0; i < lostReplies && len(ports) > 0; i++ {
+		turn := i % len(ports)
+		p.Port = ports[turn]
 		f := d.draw(p, p.shapes[0], order)
 		f.write.Skipped = 0
 		f.end = f.begin + logDuration(d.random, burst, d.usualFailover())
 		d.inject(ctx, f)
 		d.until(ctx, serviceLimit, func(time.Duration) bool { _, inForce := d.inForce[f.number]; return !inForce })
 		if !d.injected[f.number] {
-			break
+			ports = slices.Delete(ports, turn, turn+1)
+			continue
 		}
 		lost++
 		d.rest(ctx, burst)

@@ -95,14 +95,14 @@ func (d *director) awaitLeaderBesides(ctx context.Context, old cluster.Node, pau
 // leaderBesides asks once for a running leader that is not the given node, which may not know yet that it is deposed.
 func (d *director) leaderBesides(ctx context.Context, old cluster.Node) cluster.Node {
 	var leaders []cluster.Node
-	if old == "" || d.stage.Leaders == nil {
+	if old == "" && d.group == nil || d.stage.Leaders == nil {
 		leaders = append(leaders, d.queryLeader(ctx))
 	} else {
 		ctx, cancel := context.WithTimeout(ctx, max(leaderGlance, d.stage.LeaderTimeout))
 		defer cancel()
 		leaders, _ = d.stage.Leaders(ctx) // Errors are normal during an election.
 	}
-	for _, leader := range d.present(leaders) {
+	for _, leader := range among(leaders, d.nodes()) {
 		if leader != old && d.stage.Cluster.State(leader) == cluster.Running {
 			return leader
 		}

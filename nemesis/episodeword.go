@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/episode"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
@@ -17,7 +19,7 @@ const maxEpisodes = 100
 // An episodePick is the word of an episode, with the ordinary faults that it stands for.
 type episodePick struct {
 	faulttext.Episode
-	outage, second *pick // nil if it has none
+	outage, second, crash *pick // nil if it has none
 }
 
 // victimShapes are the shapes that can stand for the victims of an outage, best first.
@@ -46,6 +48,9 @@ func (s *Schedule) addEpisode(word string, known []*Family) error {
 	if err == nil && e.With != "" {
 		e.second, err = parseSecond(text, known)
 	}
+	if err == nil && e.Return.Crash() != "" {
+		e.crash, err = parseCrash(text, known)
+	}
 	if err != nil {
 		return fmt.Errorf("%q: %w", word, err)
 	}
@@ -55,19 +60,22 @@ func (s *Schedule) addEpisode(word string, known []*Family) error {
 
 func (s *Schedule) appendEpisode(e episodePick) {
 	s.episodes = append(slices.Clip(s.episodes), e)
-	parts := []*pick{e.outage, e.second}
+	parts := e.parts()
 	if e.CutsLinks() {
 		cut := everything(&partition)
 		cut.optional = true // The victim may lead already.
 		parts = append(parts, &cut)
 	}
 	for _, p := range parts {
-		if p != nil {
-			own := *p
-			own.ofEpisode = true
-			s.picks = append(slices.Clip(s.picks), own)
-		}
+		own := *p
+		own.ofEpisode = true
+		s.picks = append(slices.Clip(s.picks), own)
 	}
+}
+
+// parts returns the faults that the episode's word names.
+func (e episodePick) parts() []*pick {
+	return xslices.Filter([]*pick{e.outage, e.second, e.crash}, func(p *pick) bool { return p != nil })
 }
 
 // parseOutage returns the outage with those of its family's shapes that can stand for the victims.
@@ -114,6 +122,16 @@ func parseSecond(e faulttext.Episode, known []*Family) (*pick, error) {
 		return nil, fmt.Errorf("%s chooses its own nodes, so it cannot be part of an episode", e.With)
 	case row.LosesReply && e.Victims.AreSeveral():
 		return nil, errors.New("a lost reply has a single victim")
+	}
+	return &p, nil
+}
+
+func parseCrash(e faulttext.Episode, known []*Family) (*pick, error) {
+	word := faulttext.Fault{Family: e.Return.Crash(), IfSupported: e.IfSupported}
+	p, err := parseWord(word.String(), known)
+	if err != nil || !p.family.row().Crashes() {
+		crashes := xslices.FilterMap(family.All, func(row *family.Row) (string, bool) { return row.Name, row.Crashes() })
+		return nil, fmt.Errorf("invalid return=%s; choose from %s", e.Return, plural.And(append([]string{"serve", string(episode.Leads)}, crashes...)))
 	}
 	return &p, nil
 }

@@ -127,6 +127,35 @@ func TestProgramSyncVisitsItsCallers(t *testing.T) {
 	}
 }
 
+func TestProgramIsCrashedBetweenItsSteps(t *testing.T) {
+	wantProcesses(t)
+	for _, test := range []struct {
+		bug, crash, site string
+		want             checker.Conformance
+	}{
+		{"in-place", "kill", "before:change#2", checker.NotAsClaimed},
+		{"early-rename", "powerloss", ":sync", checker.NotAsClaimed},
+		{"none", "kill", "before:change#2", checker.AsClaimed},
+		{"synced", "powerloss", ":sync", checker.AsClaimed},
+	} {
+		run, result := tryCachedStore(t, test.bug, parsed(t, "episode:one:pause:return=%s,episode:one:pause:return=%[1]s", test.crash))
+		injected := eventsOf(run, history.Inject)
+		if len(injected) < 2 || injected[1].Moment == nil || !strings.HasSuffix(injected[1].Moment.Site, test.site) {
+			t.Fatalf("%s: got %+v, want a crash at %s after the pause", test.bug, injected, test.site)
+		}
+		if result.AsClaimed != test.want {
+			t.Errorf("%s: %s (%s), want %s", test.bug, result.AsClaimed, result.Why(), test.want)
+		}
+		// What a power loss keeps is random, so a replay by time repeats only the moments.
+		replay, err := nemesis.Replay(run.Events)
+		must(t, err)
+		replayed, _ := tryCachedStore(t, test.bug, replay)
+		if again := eventsOf(replayed, history.Inject); len(again) < 2 || again[1].Moment.String() != injected[1].Moment.String() {
+			t.Errorf("%s: the replay has %+v, want a crash when %s", test.bug, again, injected[1].Moment)
+		}
+	}
+}
+
 func TestProgramDelaysExposeARace(t *testing.T) {
 	wantProcesses(t)
 	most := delayLevels[len(delayLevels)-1]

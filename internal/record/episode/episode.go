@@ -74,7 +74,8 @@ const (
 	Many Meanwhile = "many"
 )
 
-// A Return says what follows the outage. Requests always wait at the victims when it ends.
+// A Return says what follows the outage. Requests always wait at the victims when it ends. A value other than the
+// constants names a family that crashes the victim several times while it catches up.
 type Return string
 
 // The ways to return.
@@ -84,5 +85,16 @@ const (
 	Leads Return = "lead"
 )
 
-// CutsLinks reports whether the episode causes elections with partitions of its own.
-func (e Episode) CutsLinks() bool { return e.Moment == Election || e.Return == Leads }
+// Crash returns the family that interrupts the victim's return, or "".
+func (r Return) Crash() string {
+	if r == Leads {
+		return ""
+	}
+	return string(r)
+}
+
+// CutsLinks reports whether the episode has partitions of its own: to cause an election or its trigger, or to keep a
+// victim that starts from catching up too soon.
+func (e Episode) CutsLinks() bool {
+	return e.Moment == Election || e.Moment == Trigger || e.Return != Serves
+}

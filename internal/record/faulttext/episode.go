@@ -110,7 +110,12 @@ func (e *Episode) set(key, value string) (err error) {
 	case "meanwhile":
 		e.Meanwhile, err = oneOf(key, value, "few", episode.Many)
 	case "return":
-		e.Return, err = oneOf(key, value, "serve", episode.Leads)
+		if value != "serve" {
+			e.Return = episode.Return(value)
+		}
+		if value == "" {
+			err = errors.New("return= needs serve, lead, or a fault such as kill")
+		}
 	default:
 		err = fmt.Errorf("unknown option %s=; choose from with=, moment=, meanwhile= and return=", key)
 	}
@@ -147,6 +152,8 @@ func (e Episode) validate() error {
 		return errors.New(`the victim writer and a trigger need each other, as in episode:writer:kill@log:"snapshot"`)
 	case hasTrigger && (e.With != "" || e.Outage == ""):
 		return errors.New("the victim of a trigger is not known beforehand, so it can have an outage, but no with=")
+	case e.Return.Crash() != "" && e.Victims.AreSeveral():
+		return fmt.Errorf("return=%s needs a single victim", e.Return)
 	}
 	return nil
 }
