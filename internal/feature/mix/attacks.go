@@ -98,7 +98,7 @@ func (a attack) chooseSite(d *draw, keep func(knownSite) bool) (knownSite, bool)
 
 // drawWithSites returns a trial that may have faults at the sites that earlier ones have visited.
 func (m *Mix) drawWithSites(d *draw) plan {
-	fixed, ahead := m.drawAge(d)
+	fixed, ahead := m.drawAge(d, "age")
 	aged := fixed.Age > m.fixed.Age
 	a := m.drawAttack(d, aged)
 	first, found := a.chooseSite(d, func(k knownSite) bool {

@@ -46,42 +46,6 @@ func (m *Mix) fewestNodes() int {
 	return m.nodes[0].value
 }
 
-// drawSettings chooses a value for each of the target's settings. The defaults are what most users run. Some code runs
-// only if several thresholds are low, which independent choices seldom achieve, so some seeds give every setting its
-// first value after the default.
-func (m *Mix) drawSettings(d *draw) map[string]string {
-	const independent, defaults, demanding = "independent", "default", "demanding"
-	way := deal(d, "settings", []option[string]{
-		{value: independent, weight: 11},
-		{value: defaults, weight: 3},
-		{value: demanding, weight: 6},
-	})
-	if way == demanding {
-		return m.demandingSettings()
-	}
-	settings := map[string]string{}
-	for _, setting := range m.target.Settings {
-		if len(setting.Values) < 2 || way == defaults {
-			continue
-		}
-		if i := d.random.IntN(len(setting.Values)); i > 0 { // The first value is the default.
-			settings[setting.Name] = setting.Values[i]
-		}
-	}
-	return settings
-}
-
-// demandingSettings gives every setting its first value after the default.
-func (m *Mix) demandingSettings() map[string]string {
-	settings := map[string]string{}
-	for _, setting := range m.target.Settings {
-		if len(setting.Values) > 1 {
-			settings[setting.Name] = setting.Values[1]
-		}
-	}
-	return settings
-}
-
 // An oldCluster is a way to age a cluster. Aging costs as much as several or many trials, so it waits until the hunt has
 // run about as many.
 type oldCluster struct {
@@ -97,17 +61,24 @@ var oldClusters = []option[oldCluster]{
 	{weight: 2, value: oldCluster{firstIndex: 256, valueSize: agedValueSize}},
 }
 
+// seedsBeforeAging postpones aging if the target has demanding settings, which reach many thresholds for much less.
+const seedsBeforeAging = 32
+
 // agedValueSize is large enough to reach thresholds in bytes long before those in entries.
 const agedValueSize = 32 << 10
 
 // drawAge returns the fixed fields of a seed, together with those of the old cluster that it starts from, if any. All
 // such seeds have the same size and settings, so that one cluster serves them. Ahead is as in aging.Start.
-func (m *Mix) drawAge(d *draw) (t spec.Trial, ahead int) {
+func (m *Mix) drawAge(d *draw, dimension string) (t spec.Trial, ahead int) {
 	if m.ages == nil || slices.Contains(d.avoided, identity.Restart) {
 		return m.fixed, 0
 	}
-	isDue := func(o option[oldCluster]) bool { return o.value.firstIndex <= d.index }
-	old := deal(d, "age", xslices.Filter(oldClusters, isDue))
+	var delay uint64
+	if len(m.demandingSettings()) > 0 {
+		delay = seedsBeforeAging
+	}
+	isDue := func(o option[oldCluster]) bool { return o.value == oldCluster{} || o.value.firstIndex+delay <= d.index }
+	old := deal(d, dimension, xslices.Filter(oldClusters, isDue))
 	if old == (oldCluster{}) {
 		return m.fixed, 0
 	}

@@ -74,37 +74,6 @@ func (s *schedule) leaderChurn() {
 	s.words.add(cut.waiting(wait, line))
 }
 
-// staleLeaders replaces the leader under many reads, which reach both the old and the new one.
-func (s *schedule) staleLeaders() {
-	s.prefer = preference{workload: "register", leastRate: busyRate, clientsPerNode: manyClients}
-	first := s.oneOf(partition("leader"), partition("leader"), partition("leader-minority"))
-	second := s.oneOf(partition("leader"), partition("leader-deaf"), pause("leader"), pause("leader"))
-	s.alternate(span{600 * ms, 1100 * ms}, first, second)
-	if !usually(s.random) { // a new leader commits late if its quorum has a lagging follower
-		lag := s.oneOf(pause("leader"), partition("follower"), kill("follower"), kill("leader"), partition("link"), latency("one"))
-		s.repeat(lag, timing{length: span{200 * ms, 800 * ms}, gap: span{500 * ms, 1200 * ms}})
-	}
-	if either(s.random) {
-		s.addLatency(span{3 * ms, 40 * ms})
-	}
-}
-
-// laggingFollowers lets a node fall behind, and then disturbs the transfer that brings it up to date.
-func (s *schedule) laggingFollowers() {
-	s.prefer = preference{leastRate: busyRate}
-	lag := s.oneOf(partition("follower"), kill("follower"), partition("one"), pause("one"))
-	s.repeat(lag, timing{length: span{400 * ms, 1500 * ms}, gap: span{700 * ms, 1500 * ms}})
-	interruption := s.oneOf(
-		partition("link").in(reset), partition("one").in(reset), kill("follower"), kill("one"), powerLoss("one"),
-	)
-	s.repeat(interruption, timing{length: instant, gap: span{60 * ms, 400 * ms}})
-	if either(s.random) {
-		slowdown := s.oneOf(slow(anyShape), loss(anyShape), partition("leader"))
-		s.repeat(slowdown, timing{length: outage, gap: span{800 * ms, 2000 * ms}})
-	}
-	s.addLatency(linkDelay)
-}
-
 // asynchronousLinks holds back each direction of each link by itself, for about an election timeout. That is the
 // network which consensus protocols assume: a message may arrive after any that was sent on another link.
 func (s *schedule) asynchronousLinks() {

@@ -15,7 +15,7 @@ const triesPerEpisode = 200
 // A candidate is an episode that a hunt may play.
 type candidate struct {
 	episode.Episode
-	outage, second *family.Row
+	outage, second, crash *family.Row
 	// choices has a number for each of its choices, which is unique among all dimensions.
 	choices [episode.Dimensions]int
 }
@@ -25,6 +25,8 @@ type candidate struct {
 type cover struct {
 	choices        int   // their number
 	pairs, triples []int // by the numbers of the choices
+	// byWorkload has the counts of the single choices for each workload, because each runs other code of the state machine.
+	byWorkload map[string][]int
 }
 
 // newCover numbers the choices of the candidates.
@@ -39,7 +41,7 @@ func newCover(all []*candidate) *cover {
 		}
 	}
 	n := len(numbers)
-	return &cover{choices: n, pairs: make([]int, n*n), triples: make([]int, n*n*n)}
+	return &cover{choices: n, pairs: make([]int, n*n), triples: make([]int, n*n*n), byWorkload: map[string][]int{}}
 }
 
 // visit calls pair and triple with the counts of the candidate's combinations. The first triple has the victims and their
@@ -56,14 +58,22 @@ func (v *cover) visit(c *candidate, pair, triple func(count *int)) {
 	}
 }
 
-// take returns the one of some random candidates that adds most, and notes that it was drawn.
-func (v *cover) take(random *rand.Rand, candidates []*candidate) (best *candidate) {
+// take returns the one of some random candidates that adds most to a trial with a workload, and notes that it was drawn.
+func (v *cover) take(random *rand.Rand, workload string, candidates []*candidate) (best *candidate) {
+	if v.byWorkload[workload] == nil {
+		v.byWorkload[workload] = make([]int, v.choices)
+	}
+	withWorkload := v.byWorkload[workload]
 	most := -1.0
 	for range triesPerEpisode {
 		c := candidates[random.IntN(len(candidates))]
-		if gain := v.gain(c); gain > most {
+		newChoices := xslices.Count(c.choices[:], func(choice int) bool { return withWorkload[choice] == 0 })
+		if gain := v.gain(c) + float64(newChoices); gain > most {
 			best, most = c, gain
 		}
+	}
+	for _, choice := range best.choices {
+		withWorkload[choice]++
 	}
 	v.note(best)
 	return best

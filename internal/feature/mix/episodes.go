@@ -2,23 +2,33 @@ package mix
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
+	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 const (
 	// episodesPerTrial shares the cost of starting a cluster, and leaves the cause of a failure among few.
 	episodesPerTrial = 5
+	// episodesInRealTime take about as long as a pattern does.
+	episodesInRealTime = 2
+	// realTimeRate is lower than episodeRate, because the load is steady in real time.
+	realTimeRate = 100
 	// episodeRate is that of the bursts. In between, the load is light.
 	episodeRate = 200
 	// episodeWarmup lets some keys come to rest before the first episode.
 	episodeWarmup = 2500 * ms
 )
+
+// episodeRates has a higher one, which reaches higher thresholds and narrower races.
+var episodeRates = []option[float64]{{value: episodeRate, weight: 4}, {value: 3 * episodeRate, weight: 1}}
 
 // A trialSort says where a seed's faults come from.
 type trialSort string
@@ -32,6 +42,8 @@ const (
 var (
 	// While some pair of choices has not been drawn, most seeds have episodes.
 	firstSorts = []option[trialSort]{{value: ofEpisodes, weight: 28}, {value: ofPatterns, weight: 17}, {value: ofLostReplies, weight: 3}}
+	// A system with several groups has patterns of its own, which also lose replies.
+	sortsWithRoles = []option[trialSort]{{value: ofPatterns, weight: 2}, {value: ofEpisodes, weight: 1}}
 	// Afterwards, the bugs that are left more likely need a race, which patterns try hundreds of times in a trial.
 	laterSorts = []option[trialSort]{{value: ofPatterns, weight: 35}, {value: ofEpisodes, weight: 12}, {value: ofLostReplies, weight: 1}}
 )
@@ -43,7 +55,10 @@ func (m *Mix) drawEpisodes(d *draw) (p plan, ok bool) {
 	}
 	lost, others := m.episodesFor(d)
 	dimension, sorts := "sort", firstSorts
-	if m.episodes.drawn.hasPairsOf(others) {
+	switch {
+	case programs.Groups(m.target) != 1:
+		sorts = sortsWithRoles
+	case m.episodes.drawn.hasPairsOf(others):
 		dimension, sorts = "later sort", laterSorts
 	}
 	sorts = xslices.Filter(sorts, func(o option[trialSort]) bool { return o.value != ofLostReplies || len(lost) > 0 })
@@ -52,7 +67,6 @@ func (m *Mix) drawEpisodes(d *draw) (p plan, ok bool) {
 	if sort == ofPatterns || len(others) == 0 {
 		return p, false
 	}
-	p.Trial = m.fixed.Or(spec.Trial{Rate: episodeRate, Recovery: m.recovery(), Nodes: m.fewestNodes()})
 	if sort == ofLostReplies {
 		m.planLostReplies(d, &p, lost)
 	} else {
@@ -67,10 +81,10 @@ func (m *Mix) episodesFor(d *draw) (lost, others []*candidate) {
 		return len(d.avoided) > 0 && name != "" && !m.allows(d, newFault(name, anyShape))
 	}
 	avoidsCuts := avoids(family.Partition.Name)
-	hasTriggers := newTriggerSource(m.target, d.learned).available()
+	hasTriggers := newTriggerSource(m.target, d.learned).available() || len(rareSteps(d)) > 0
 	for _, c := range m.episodes.all {
 		switch {
-		case avoids(c.Outage) || avoids(c.second.Name):
+		case avoids(c.Outage) || avoids(c.second.Name) || avoids(c.crash.Name):
 		case c.CutsLinks() && avoidsCuts:
 		case c.Moment == episode.Trigger && !hasTriggers:
 		case c.second.LosesReply:
@@ -82,51 +96,110 @@ func (m *Mix) episodesFor(d *draw) (lost, others []*candidate) {
 	return lost, others
 }
 
-// planEpisodes gives a trial its episodes, and the workload and the settings that suit them.
+// planEpisodes gives a trial its episodes, and the cluster, the workload and the settings that suit them.
 func (m *Mix) planEpisodes(d *draw, p *plan, possible []*candidate) {
-	triggers := newTriggerSource(m.target, d.learned)
-	for i := range episodesPerTrial {
+	m.drawClusterOfEpisodes(d, p)
+	p.Workload = cmp.Or(p.Workload, deal(d, "workload of episodes", m.episodeWorkloads()))
+	if p.Deletes == 0 && m.drawsDeletes(p.Workload) {
+		p.Deletes = usualDeletes
+	}
+	count := episodesInRealTime
+	if m.virtual {
+		count = episodesPerTrial
+	}
+	for i := range count {
 		failsSyncs, losesData := p.faults.has(fault.failsSyncs), p.faults.has(fault.losesUnsyncedData) // see faults.allow
 		candidates := xslices.Filter(possible, func(c *candidate) bool {
-			return (!c.second.FailsSyncs || !losesData) && (!c.outage.LosesUnsyncedData || !failsSyncs)
+			if c.second.FailsSyncs {
+				return !losesData
+			}
+			return !failsSyncs || !c.outage.LosesUnsyncedData && !c.crash.LosesUnsyncedData
 		})
 		if i == 0 { // Rare lines follow other faults.
 			candidates = preferring(candidates, func(c *candidate) bool { return c.Moment != episode.Trigger })
 		}
-		if i == episodesPerTrial-1 { // so that no victim stays unread
+		if i == count-1 { // so that no victim stays unread
 			candidates = preferring(candidates, func(c *candidate) bool { return c.Return == episode.Leads })
 		}
-		f := m.episodes.drawn.take(d.random, candidates).word()
+		f := m.episodes.drawn.take(d.random, p.Workload, candidates).word()
 		if f.episode.Moment == episode.Trigger {
-			f = f.waiting(0, triggers.choose(d.random, usualMoments))
+			f = m.withTrigger(d, f)
 		}
 		p.faults = append(p.faults, f)
 	}
+	p.Trial = p.Or(spec.Trial{Warmup: episodeWarmup, Recovery: m.recovery(), Timeout: m.episodeTimeout()})
+	if !m.virtual {
+		return
+	}
+	p.SyncTime = cmp.Or(p.SyncTime, deal(d, "sync time of episodes", syncTimes))
 	if latency := latency("all"); either(d.random) && m.faults.contains(p.Nodes, latency) && m.allows(d, latency) {
 		latency.Delay = span{ms, 8 * ms}.choose(d.random) // enough for a fault to come between two steps of a protocol
 		p.faults.add(latency.lasting())
 	}
-	if m.fixed.Nodes == 0 && len(m.nodes) > 0 {
-		p.Nodes = deal(d, "nodes of episodes", xslices.Filter(m.nodes, func(size option[int]) bool { return size.value > 1 }))
+}
+
+// drawClusterOfEpisodes chooses a cluster in which a burst of updates can cause a snapshot. That needs a demanding setting or
+// an old cluster.
+func (m *Mix) drawClusterOfEpisodes(d *draw, p *plan) {
+	// About this many updates succeed in the first half of a trial, at episodeRate.
+	const earlyUpdates, mostRate = 200, 10 * episodeRate
+	var ahead int
+	p.Trial, ahead = m.drawAge(d, "age of episodes")
+	rate := float64(realTimeRate)
+	if m.virtual {
+		crossingRate := min(float64(episodeRate*ahead/earlyUpdates), mostRate)
+		rate = max(deal(d, "rate of episodes", episodeRates), crossingRate)
 	}
-	p.Workload = m.drawWorkload(d, m.fixed.Workload, workloadtable.Register.Name)
-	if p.Deletes == 0 && m.drawsDeletes(p.Workload) {
-		p.Deletes = usualDeletes
+	p.Rate = cmp.Or(p.Rate, rate)
+	if p.Age > 0 {
+		return
 	}
-	settings := m.demandingSettings() // A snapshot may need a low threshold.
+	settings := m.extremeSettings()
 	if !deal(d, "settings of episodes", mostSeeds) {
 		settings = m.drawSettings(d)
 	}
-	p.Trial = p.Or(spec.Trial{
-		Settings: settings,
-		Warmup:   episodeWarmup,
-		SyncTime: deal(d, "sync time of episodes", syncTimes),
-		Timeout:  m.episodeTimeout(),
+	replicated := xslices.Filter(m.nodes, func(size option[int]) bool { return size.value > 1 })
+	p.Trial = p.Or(spec.Trial{Settings: settings, Nodes: deal(d, "nodes of episodes", replicated)})
+}
+
+// episodeWorkloads returns the hunt's workloads with weights that differ less. What a replica stores and restores is often
+// written separately for each type of data.
+func (m *Mix) episodeWorkloads() []option[string] {
+	const scale = 10 // so that little is lost in rounding
+	return xslices.FilterMap(m.workloads, func(w option[string]) (option[string], bool) {
+		w.weight = int(scale * math.Sqrt(float64(w.weight)))
+		return w, workloadtable.Of(w.value).HasClients()
 	})
 }
 
-// episodeTimeout lets a request wait for most of a failover, if the time of that is known.
+// withTrigger gives an episode a rare line or a rare step on the disk to wait for.
+func (m *Mix) withTrigger(d *draw, f fault) fault {
+	lines, steps := newTriggerSource(m.target, d.learned), rareSteps(d)
+	if len(steps) == 0 || lines.available() && either(d.random) {
+		return f.waiting(0, lines.choose(d.random, usualMoments))
+	}
+	point := pointAt(choose(d.random, steps).Site)
+	point.After = either(d.random)
+	f.Trigger.Site = point.String()
+	return f
+}
+
+// rareSteps returns the sites at which running nodes have changed or synced a file only a few times in a trial.
+func rareSteps(d *draw) []option[knownSite] {
+	const fewVisits = 100
+	return xslices.Filter(d.learned.sites, func(k option[knownSite]) bool {
+		site := k.value
+		stores := site.Kind == sites.Write || site.Kind == sites.Sync
+		isRare := site.Running > 0 && site.Running < fewVisits
+		return stores && isRare && site.trial.Age == 0
+	})
+}
+
+// episodeTimeout lets a request wait for most of a failover, if the time of that is known. Otherwise the trial derives one.
 func (m *Mix) episodeTimeout() time.Duration {
+	if m.failover.median == 0 {
+		return 0
+	}
 	return max(usualTimeout, rounded(m.failover.median*3/4))
 }
 
@@ -136,8 +209,17 @@ func (m *Mix) planLostReplies(d *draw, p *plan, lost []*candidate) {
 		m.episodes.drawn.note(c)
 		p.faults = append(p.faults, c.word())
 	}
-	p.Workload = cmp.Or(m.fixed.Workload, deal(d, "workload of lost replies", m.duplicateWorkloads()))
-	p.Trial = p.Or(spec.Trial{Warmup: warmup, Timeout: veryPatient, Settings: m.drawSettings(d)})
+	p.Trial = m.fixed.Or(spec.Trial{
+		Workload: deal(d, "workload of lost replies", m.duplicateWorkloads()),
+		Nodes:    m.fewestNodes(),
+		Rate:     episodeRate,
+		Warmup:   warmup,
+		Recovery: m.recovery(),
+		Timeout:  veryPatient,
+	})
+	if p.Age == 0 { // An old cluster keeps its settings.
+		p.Trial = p.Or(spec.Trial{Settings: m.drawSettings(d)})
+	}
 }
 
 // duplicateWorkloads returns the hunt's workloads in which an update that is applied twice shows.

@@ -2,6 +2,7 @@ package mix
 
 import (
 	"context"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/workloads"
 )
 
 func episodesOf(trials ...spec.Trial) (all []episode.Episode) {
@@ -56,7 +58,7 @@ func TestEpisodesCoverAllPairsSoon(t *testing.T) {
 
 func TestEpisodesKeepToTheAllowedFaults(t *testing.T) {
 	for faults, absent := range map[string][]string{
-		"kill,pause":   {"partition", "moment=election", "return=lead", "with=", "powerloss"},
+		"kill,pause":   {"partition", "moment=election", "return=", "with=", "powerloss"},
 		"no-clock":     {"clock"},
 		"no-partition": {"partition", "moment=election", "return=lead"},
 	} {
@@ -121,10 +123,47 @@ func TestCustomFaultsKeepToTheirShapes(t *testing.T) {
 	wantPossible(t, c, drawAll(t, c, 20, 1, nil))
 }
 
-func TestRolesHaveNoEpisodes(t *testing.T) {
+func TestRolesHaveEpisodesIfOneLeads(t *testing.T) {
 	c := packageConfig()
-	c.Trial.Target.Roles = []harness.Role{{Name: "db", Count: func(int) int { return 1 }, Dependency: true}, {Name: "api"}}
+	target := &c.Trial.Target
+	target.Roles = []harness.Role{{Name: "db", Count: func(int) int { return 1 }, Dependency: true}, {Name: "api"}}
+	trials := drawAll(t, c, 30, 1, nil)
+	if others := len(withPatterns(trials)); others < 18 || others > 22 {
+		t.Errorf("%d of 30 seeds have patterns, want two thirds", others)
+	}
+	target.Leader, target.Leaders, target.Leaderships, target.Elected = nil, nil, nil, nil
 	if possible, _ := New(t.Context(), c).Episodes(); len(possible) > 0 {
-		t.Errorf("got %d possible episodes", len(possible))
+		t.Errorf("servers over a store have %d possible episodes", len(possible))
+	}
+}
+
+func TestEpisodesInRealTime(t *testing.T) {
+	c := raftConfig()
+	c.Trial.World, c.Repeats = killingWorld{}, false
+	trials := drawAll(t, c, 20, 1, nil)
+	wantPossible(t, c, trials)
+	wantDrawn(t, trials, []string{"episode:leader:kill"}, []string{"return=kill", "--sync-time", "--timeout 250ms"})
+	if got := len(episodesOf(trials[0])); got != episodesInRealTime {
+		t.Errorf("the first seed has %d episodes, want %d", got, episodesInRealTime)
+	}
+}
+
+func TestEachWorkloadSoonHasEpisodes(t *testing.T) {
+	c := packageConfig()
+	c.Workloads = []harness.Workload{workloads.Register{}, workloads.Counter{}}
+	counters := xslices.Filter(drawAll(t, c, 6, 1, nil), func(trial spec.Trial) bool { return trial.Workload == "counter" })
+	wantDrawn(t, counters, []string{"meanwhile=many", "return=lead"}, nil)
+}
+
+func TestEpisodesHaveTheMostExtremeSettings(t *testing.T) {
+	c := packageConfig()
+	c.Trial.Target.Settings = []harness.Setting{
+		{Name: "threshold", Values: []string{"10000", "256", "16"}},
+		{Name: "size", Values: []string{"4", "64", "2"}},
+		{Name: "mode", Values: []string{"a", "b", "c"}},
+	}
+	want := map[string]string{"threshold": "16", "size": "64", "mode": "b"}
+	if got := drawAll(t, c, 1, 1, nil)[0].Settings; !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

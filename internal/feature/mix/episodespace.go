@@ -35,15 +35,18 @@ func (m *Mix) newEpisodeSpace() *episodeSpace {
 	if m.knowsLeader() {
 		victims = []episode.Victims{episode.Leader, episode.Follower, episode.Both, episode.All, episode.Writer}
 	}
-	elects := s.allowElections(m)
 	outages, seconds := m.episodeFaults(s)
+	allowed := variety{elects: s.allowElections(m), cuts: m.faults.contains(m.fixed.Nodes, partition("one"))}
+	if m.virtual { // In real time, most crashes would only meet the start of the node.
+		allowed.crashes = xslices.Filter(outages, func(name string) bool { return m.rowOf(name).Crashes() })
+	}
 	for _, v := range victims {
 		for _, outage := range outages {
 			for _, second := range seconds {
 				c := candidate{outage: m.rowOf(outage), second: m.rowOf(familyOfSecond(second))}
 				c.Episode = episode.Episode{Victims: v, Outage: outage, With: second}
 				if m.canStrike(c) {
-					s.all = append(s.all, c.variations(elects)...)
+					s.all = append(s.all, c.variations(allowed)...)
 				}
 			}
 		}
@@ -59,13 +62,13 @@ func (m *Mix) newEpisodeSpace() *episodeSpace {
 func (m *Mix) mayHaveEpisodes() bool {
 	fixed, lifetime := m.fixed, m.target.TombstoneLifetime
 	switch {
-	case !m.virtual || !m.ChoosesVictims() || len(m.request.modifiers) > 0:
+	case m.attached || !m.ChoosesVictims() || len(m.request.modifiers) > 0:
 		return false
 	case hasFixedTiming(fixed) || fixed.Duration != 0 || fixed.Operations != 0:
 		return false
-	case fixed.Rate < 0 || fixed.Nodes == 1 || fixed.Age != 0:
+	case fixed.Rate < 0 || fixed.Nodes == 1:
 		return false
-	case programs.Groups(m.target) != 1:
+	case programs.Groups(m.target) != 1 && !m.knowsLeader(): // Servers over a store have no replica to fall behind.
 		return false
 	case lifetime > 0 && lifetime < leastTombstoneLifetime:
 		return false
@@ -159,19 +162,36 @@ func (m *Mix) reaches(name string, victims episode.Victims) bool {
 	return err == nil
 }
 
+// A variety says which steps a hunt's episodes may have besides their outages and second faults.
+type variety struct {
+	elects, cuts bool
+	crashes      []string // families
+}
+
 // variations returns the episodes that have the candidate's victims and faults.
-func (c candidate) variations(elects bool) (all []*candidate) {
+func (c candidate) variations(allowed variety) (all []*candidate) {
 	if c.second.LosesReply {
+		c.crash = family.Named("")
 		return []*candidate{&c}
 	}
 	moments := []episode.Moment{episode.Recovered, episode.Early}
 	amounts := []episode.Meanwhile{episode.Few, episode.Many}
 	returns := []episode.Return{episode.Serves}
-	if elects {
+	if allowed.elects {
 		moments = append(moments, episode.Election)
 		returns = append(returns, episode.Leads)
 	}
+	if fallsBehind := c.Outage != "" && !c.Victims.AreSeveral(); fallsBehind && allowed.cuts {
+		for _, crash := range allowed.crashes {
+			if !c.second.FailsSyncs || !family.Named(crash).LosesUnsyncedData { // see faults.allow
+				returns = append(returns, episode.Return(crash))
+			}
+		}
+	}
 	if c.Victims == episode.Writer {
+		if !allowed.cuts {
+			return nil
+		}
 		moments = []episode.Moment{episode.Trigger}
 	}
 	if c.Victims.AreSeveral() { // No quorum may be left to work meanwhile.
@@ -181,6 +201,7 @@ func (c candidate) variations(elects bool) (all []*candidate) {
 		for _, c.Meanwhile = range amounts {
 			for _, c.Return = range returns {
 				varied := c
+				varied.crash = family.Named(c.Return.Crash())
 				all = append(all, &varied)
 			}
 		}

@@ -97,9 +97,15 @@ func (f fault) second() *family.Row { return family.Named(familyOfSecond(f.episo
 // restarts reports whether the victims lose their memory.
 func (f fault) restarts() bool { return f.row().Crashes() }
 
-func (f fault) losesUnsyncedData() bool { return f.row().LosesUnsyncedData }
-func (f fault) failsSyncs() bool        { return f.row().FailsSyncs || f.second().FailsSyncs }
-func (f fault) isGraceful() bool        { return f.row().Graceful }
+func (f fault) isPowerLoss() bool { return f.row().LosesUnsyncedData }
+
+// losesUnsyncedData is like isPowerLoss, but also counts the crashes of an episode's return.
+func (f fault) losesUnsyncedData() bool {
+	return f.isPowerLoss() || family.Named(f.episode.Return.Crash()).LosesUnsyncedData
+}
+
+func (f fault) failsSyncs() bool { return f.row().FailsSyncs || f.second().FailsSyncs }
+func (f fault) isGraceful() bool { return f.row().Graceful }
 func (f fault) skewsClocks() bool {
 	return f.row().On == family.OnClocks || f.second().On == family.OnClocks
 }

@@ -31,7 +31,8 @@ func TestPlainLoadComesEarly(t *testing.T) {
 	wantDrawn(t, first, []string{"--nemesis none ", "--rate 1000 "}, nil)
 	c := raftConfig()
 	c.Trial.World, c.Repeats = killingWorld{}, false
-	wantDrawn(t, drawAll(t, c, len(untimedPatterns)+absence, 1, nil), []string{"--nemesis none ", "--rate 1000 "}, nil)
+	first = withPatterns(drawAll(t, c, 3*(len(untimedPatterns)+absence), 1, nil))[:len(untimedPatterns)+absence]
+	wantDrawn(t, first, []string{"--nemesis none ", "--rate 1000 "}, nil)
 	c.Fixed.Nemesis = "kill"
 	wantDrawn(t, drawAll(t, c, 100, 1, nil), nil, []string{"none"})
 }

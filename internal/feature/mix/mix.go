@@ -61,6 +61,7 @@ type Mix struct {
 	kept           spec.Trial // what KeepTrial keeps
 	target         harness.Target
 	virtual        bool
+	attached       bool // the cluster is one that the user runs
 	nodes          []option[int]
 	workloads      []option[string]
 	deleting       []option[string] // the workloads in which seeds may delete

@@ -41,8 +41,6 @@ var (
 		{weight: 4, value: pattern{"contested elections", outages, (*schedule).contestedElections}},
 		{weight: 5, value: pattern{"elections after restarts", outages, (*schedule).electionsAfterRestarts}},
 		{weight: 15, value: pattern{"leader churn", outages, (*schedule).leaderChurn}},
-		{weight: 10, value: pattern{"stale leaders", outages, (*schedule).staleLeaders}},
-		{weight: 9, value: pattern{"lagging followers", outages, (*schedule).laggingFollowers}},
 		{weight: 9, value: pattern{"asynchronous links", outages, (*schedule).asynchronousLinks}},
 		{weight: 5, value: pattern{"held messages", holds, (*schedule).heldMessages}},
 		{weight: 9, value: pattern{"broken connections", outages, (*schedule).brokenConnections}},
@@ -53,9 +51,7 @@ var (
 	agedPatterns = []option[pattern]{
 		{weight: 5, value: pattern{"only restarts", outages, (*schedule).onlyRestarts}},
 		{weight: 3, value: pattern{"unrelated", outages, (*schedule).unrelated}},
-		{weight: 3, value: pattern{"lagging followers", outages, (*schedule).laggingFollowers}},
 		{weight: 3, value: pattern{"broken connections", outages, (*schedule).brokenConnections}},
-		{weight: 2, value: pattern{"stale leaders", outages, (*schedule).staleLeaders}},
 		{weight: 2, value: pattern{"unsynced writes", outages, (*schedule).unsyncedWrites}},
 		{weight: 1, value: pattern{"failing disks", diskErrors, (*schedule).failingDisks}},
 	}

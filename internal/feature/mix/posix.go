@@ -10,7 +10,7 @@ import (
 // drawPOSIX decides whether a trial's power losses follow the POSIX rule for file names. Once that has made a trial
 // fail, only a target that claims the rule gets it again.
 func (m *Mix) drawPOSIX(d *draw, p plan) bool {
-	if !m.posix || !p.faults.has(fault.losesUnsyncedData) {
+	if !m.posix || !p.faults.has(fault.isPowerLoss) {
 		return false
 	}
 	if d.learned.failsPOSIX && !m.policy(p.Workload).POSIX() {
@@ -21,7 +21,7 @@ func (m *Mix) drawPOSIX(d *draw, p plan) bool {
 
 // underPOSIX gives a power loss the POSIX rule.
 func underPOSIX(f fault) fault {
-	if f.losesUnsyncedData() {
+	if f.isPowerLoss() {
 		return f.in(string(cluster.POSIX))
 	}
 	return f

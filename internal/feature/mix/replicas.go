@@ -11,7 +11,6 @@ var (
 	replicaPatterns = slices.Concat(localPatterns, []option[pattern]{
 		{weight: 16, value: pattern{"conflicts", outages, (*schedule).conflicts}},
 		{weight: 14, value: pattern{"interrupted repairs", outages, (*schedule).interruptedRepairs}},
-		{weight: 6, value: pattern{"lagging followers", outages, (*schedule).laggingFollowers}},
 		{weight: 4, value: pattern{"asynchronous links", outages, (*schedule).asynchronousLinks}},
 		{weight: 5, value: pattern{"broken connections", outages, (*schedule).brokenConnections}},
 		{weight: 50, value: pattern{"named steps", namedSteps, (*schedule).interruptedSteps}},

@@ -26,6 +26,7 @@ func New(ctx context.Context, c Config) *Mix {
 	}
 	c.Trial.World = cmp.Or(c.Trial.World, m.target.World)
 	_, m.virtual = c.Trial.World.(cluster.Virtual)
+	_, m.attached = c.Trial.World.(cluster.Standing)
 	m.setFixedFields(c)
 	size := m.setClusterSizes(ctx, c)
 	m.setWorkloads(ctx, c)
@@ -45,7 +46,7 @@ func (m *Mix) setFixedFields(c Config) {
 	}
 	m.fixed.Age = cmp.Or(m.fixed.Age, c.Trial.Age) // even if it is kept, because the owner of the workers ages the cluster
 	defaults := m.target.Defaults
-	if _, attached := c.Trial.World.(cluster.Standing); attached {
+	if m.attached {
 		defaults.Nodes = 0
 	}
 	m.fixed = m.fixed.WithDefaults(defaults)

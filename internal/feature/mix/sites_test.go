@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -98,19 +99,32 @@ func TestOldClusters(t *testing.T) {
 		}
 		return []aging.Start{{Writes: 8000, Ahead: 150}, {Writes: writes}}, nil
 	}
+	wantDrawn(t, drawAll(t, c, 8+seedsBeforeAging, 1, nil), nil, []string{"--age"})
+	wantDrawn(t, withPatterns(drawAll(t, c, 100, 1, nil)), []string{"--age"}, nil)
+
+	c.Trial.Target.Settings = nil
 	trials := drawAll(t, c, 400, 1, nil)
 	wantDrawn(t, trials[:8], nil, []string{"--age"})
+	if !slices.ContainsFunc(trials[:deckSize/2], func(trial spec.Trial) bool { return trial.Age > 0 && len(episodesOf(trial)) > 0 }) {
+		t.Error("no early seed plays episodes on an old cluster")
+	}
 	wantDrawn(t, trials[:deckSize], []string{"--age 8000"}, []string{"--age 32000"})
 	wantDrawn(t, trials, []string{"--age 12000", "--age 32000"}, nil)
 	for _, trial := range trials {
 		if trial.Age > 0 && (trial.Nodes != 3 || len(trial.Settings) > 0 || strings.Contains(trial.Nemesis, "members")) {
 			t.Errorf("%v needs another cluster", trial.Flags())
 		}
-		if trial.Age == 8000 && trial.Rate*trial.Duration.Seconds() < 750 {
+		const fullLoadOfEpisodes = 4 * time.Second
+		length := trial.Duration
+		if len(episodesOf(trial)) > 0 {
+			length = fullLoadOfEpisodes
+		}
+		if trial.Age == 8000 && trial.Rate*length.Seconds() < 750 {
 			t.Errorf("%v may not cross the threshold", trial.Flags())
 		}
 	}
 
+	c.Trial.Target.Settings = raftLike().Settings
 	c.Fixed.Rate = 100
 	wantDrawn(t, drawAll(t, c, 200, 1, nil), nil, []string{"--age"})
 	c.Fixed = spec.Trial{Age: 77}
