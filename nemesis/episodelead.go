@@ -73,6 +73,7 @@ func (d *director) causeElection(ctx context.Context) (cluster.Node, error) {
 	}
 	defer d.finish(ctx, isolation)
 	d.give(cue.Light)
+	d.give(cue.Poll, without(d.nodes(), []cluster.Node{old})...)
 	defer d.give(cue.Full)
 	began := time.Now()
 	leader, err := d.awaitLeaderBesides(ctx, old, d.usualFailover()/20)
@@ -151,7 +152,11 @@ func (d *director) promote(ctx context.Context, node, leader cluster.Node) (read
 	}
 	isolation, err := d.isolate(ctx, leader)
 	defer d.finish(ctx, isolation)
-	return err == nil && d.awaitUpdate(ctx, []cluster.Node{leader}, true) && d.readIfLeading(ctx, node, leader)
+	if err != nil {
+		return false
+	}
+	d.give(cue.Poll, node) // It has stored the last update, but may not know that this is committed.
+	return d.awaitUpdate(ctx, []cluster.Node{leader}, true) && d.readIfLeading(ctx, node, leader)
 }
 
 func (d *director) readIfLeading(ctx context.Context, node, old cluster.Node) bool {
