@@ -19,7 +19,7 @@ const backgroundSpan = 3
 
 // hiddenPauses is how many pauses of the leader come with a jump of its clock, if reads wait at it. Each is a race between
 // those reads and the timer that deposes the leader.
-const hiddenPauses = 3
+const hiddenPauses = 5
 
 // inBackground reports whether the word's faults run beside the others instead of taking turns with
 // them. That holds for clock faults without explicit timing, because a wrong clock seldom does harm
