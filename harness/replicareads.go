@@ -127,6 +127,7 @@ func (r replicaReading) read(ctx context.Context, leaders *leaderQuery, limit ti
 	healed := r.course.now()
 	var polling sync.WaitGroup
 	defer polling.Wait()
+	defer r.episodes.wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	// A deadline would reach the nodes with some requests, so an inspected replay would differ before its end.
@@ -145,7 +146,6 @@ func (r replicaReading) read(ctx context.Context, leaders *leaderQuery, limit ti
 		Failover: r.pacer.current.Load().FailoverUnderCut(),
 		// A longer attempt would count as a fault under which the system did not fail over.
 		Patience:  r.trial.failoverTimeout() * 3 / 4,
-		Readable:  r.load.Homes(),
 		Recovered: func() bool { return r.hasRecovered(healed) },
 	})
 }

@@ -41,10 +41,20 @@ func readInTurn(ctx context.Context, stage harness.Stage, reading cue.Reading, n
 	ctx, finished := context.WithCancel(ctx)
 	defer finished()
 	tour := &replicaTour{director: d, Reading: reading}
-	tour.plan(nodes, (lastFault/faultsPerEpisode+1)*faultsPerEpisode)
 	d.direct = func(ctx context.Context) {
-		tour.visitAll(ctx)
-		finished()
+		defer finished()
+		d.give(cue.Light)
+		d.calm = time.Now()
+		recovered := d.poll(ctx, stage.Duration, burst, func(time.Duration) bool { return reading.Recovered() })
+		d.chooseGroup(ctx)
+		if d.validateElections() != nil || recovered && tour.hasShards(ctx) {
+			return
+		}
+		tour.plan(nodes, (lastFault/faultsPerEpisode+1)*faultsPerEpisode)
+		if recovered {
+			tour.visitAll(ctx)
+		}
+		tour.nameUnread()
 	}
 	return true, d.run(ctx, nil, nil)
 }
@@ -69,30 +79,17 @@ func (t *replicaTour) plan(nodes []cluster.Node, firstNumber int) {
 	seed := t.stage.Rand.Uint64()
 	for _, node := range among(nodes, t.nodes()) {
 		i := slices.Index(t.nodes(), node)
-		r := &replica{node: node, reason: cue.NoTime, random: rand.New(rand.NewPCG(seed, uint64(i))), number: firstNumber + i*faultsPerReplica}
-		if !slices.Contains(t.Readable, node) {
-			r.reason = cue.NoClients
-		}
-		t.replicas = append(t.replicas, r)
+		random := rand.New(rand.NewPCG(seed, uint64(i)))
+		t.replicas = append(t.replicas, &replica{node: node, reason: cue.NoTime, random: random, number: firstNumber + i*faultsPerReplica})
 	}
 }
 
 // visitAll tries each replica once before it tries any again, so that one that never leads cannot use up the time.
 func (t *replicaTour) visitAll(ctx context.Context) {
-	defer t.nameUnread()
-	t.give(cue.Light)
-	t.calm = time.Now()
-	if !t.poll(ctx, t.stage.Duration, burst, func(time.Duration) bool { return t.Recovered() }) {
-		return
-	}
-	if t.hasShards(ctx) {
-		t.replicas = nil
-		return
-	}
-	t.serving = xslices.Filter(t.nodes(), func(node cluster.Node) bool { return t.stage.Serves(node, slowestUpdate) })
+	t.serving = xslices.Filter(t.stage.Cluster.Nodes(), func(node cluster.Node) bool { return t.stage.Serves(node, slowestUpdate) })
 	for range promotionTries {
 		for _, r := range slices.Clone(t.replicas) {
-			if r.reason != cue.NoClients && !t.visit(ctx, r) {
+			if !t.visit(ctx, r) {
 				return
 			}
 		}
@@ -108,10 +105,10 @@ func (t *replicaTour) hasShards(ctx context.Context) bool {
 		ctx, cancel := context.WithTimeout(ctx, max(leaderGlance, t.stage.LeaderTimeout))
 		defer cancel()
 		leaders, _ := t.stage.Leaders(ctx) // Without an answer, no promotion begins either.
-		return len(among(t.nodes(), leaders)) > 1
+		return len(xslices.Distinct(leaders)) > 1
 	}
 	// A deposed leader may not know that yet.
-	return !t.poll(ctx, t.Failover/2, leaderGlance, func(time.Duration) bool { return !several() })
+	return !t.poll(ctx, t.Failover/2, leaderGlance, func(time.Duration) bool { return !several() }) && !t.isOver(ctx)
 }
 
 // visit reads whichever replica leads, and then tries to promote the given one. It reports whether the tour can go on.
@@ -123,7 +120,7 @@ func (t *replicaTour) visit(ctx context.Context, r *replica) (goesOn bool) {
 	if err != nil {
 		return false
 	}
-	if slices.ContainsFunc(t.replicas, func(r *replica) bool { return r.node == leader && r.reason != cue.NoClients }) {
+	if slices.ContainsFunc(t.replicas, func(r *replica) bool { return r.node == leader }) {
 		t.give(cue.Read, leader)
 		t.noteRead(ctx, leader)
 	}
@@ -154,7 +151,7 @@ func (t *replicaTour) noteRead(ctx context.Context, node cluster.Node) {
 
 // nameUnread records the remaining replicas, with one cue for each reason.
 func (t *replicaTour) nameUnread() {
-	for _, reason := range []string{cue.NotLeader, cue.NoTime, cue.NoClients} {
+	for _, reason := range []string{cue.NotLeader, cue.NoTime} {
 		nodes := xslices.FilterMap(t.replicas, func(r *replica) (cluster.Node, bool) { return r.node, r.reason == reason })
 		if len(nodes) > 0 {
 			unread := cue.Unread.At(among(t.nodes(), nodes)...)

@@ -2,6 +2,7 @@ package targets_test
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -11,9 +12,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -127,17 +131,30 @@ func TestADefaultRunFindsAReplicaThatDoesNotLeadAtTheEnd(t *testing.T) {
 	}
 }
 
+// foundByPromotion returns a failed run whose damaged replica leads neither at the end of the schedule nor in the final phase.
+// Which node that is depends on the run, and the damage changes the run.
+func foundByPromotion(t *testing.T) (_ harness.Trial, _ *history.Run, _ checker.Result, damaged cluster.Node) {
+	t.Helper()
+	for seed := uint64(1); seed <= 10; seed++ {
+		for _, damaged = range cluster.Names(3) {
+			trial := withDamagedReplica(defaultTrial(t, "partition", 3), damaged)
+			trial.Seed = seed
+			run, result := nodetest.Run(t, trial)
+			nodetest.WantAnomaly(t, result, anomaly.StaleRead, anomaly.LostCommit)
+			if slices.Index(nodesOf(cuesOf(run, cue.Read)), damaged) == 1 {
+				return trial, run, result, damaged
+			}
+		}
+	}
+	t.Fatal("the damaged replica was never read second")
+	return harness.Trial{}, nil, checker.Result{}, ""
+}
+
 func TestReadsOfReplicasAreRepeated(t *testing.T) {
 	if ranPatched(t) {
 		return
 	}
-	trial := defaultTrial(t, "partition", 3)
-	healthy, _ := nodetest.Run(t, trial)
-	promoted := nodesOf(cuesOf(healthy, cue.Read))[1] // It leads neither at the end of the schedule nor in the final phase.
-	trial = withDamagedReplica(trial, promoted)
-	run, result := nodetest.Run(t, trial)
-	nodetest.WantAnomaly(t, result, anomaly.StaleRead, anomaly.LostCommit)
-
+	trial, run, _, promoted := foundByPromotion(t)
 	exact, err := trial.Replay(run.Dir)
 	if err != nil {
 		t.Fatal(err)
@@ -148,7 +165,7 @@ func TestReadsOfReplicasAreRepeated(t *testing.T) {
 		t.Fatal(err)
 	}
 	otherSeed := byTime
-	otherSeed.Seed = 2
+	otherSeed.Seed++
 	byWaits := trial
 	byWaits.Waits = append(waitsOf(run), history.Wait{Length: 5 * time.Second})
 	for i, again := range []harness.Trial{exact, byTime, otherSeed, byWaits} {
@@ -159,6 +176,43 @@ func TestReadsOfReplicasAreRepeated(t *testing.T) {
 		if read := nodesOf(cuesOf(replayed, cue.Read)); !slices.Contains(read, promoted) {
 			t.Errorf("repetition %d read %v, want %s among them", i, read, promoted)
 		}
+	}
+}
+
+func TestAFindingOfThoseReadsIsReduced(t *testing.T) {
+	if ranPatched(t) {
+		return
+	}
+	trial, run, result, damaged := foundByPromotion(t)
+	fails := func(ctx context.Context, trial harness.Trial) bool {
+		trial.Dir = filepath.Join(t.TempDir(), "run")
+		_, result, err := harness.Run(ctx, trial)
+		return err == nil && nodetest.Shows(result, anomaly.StaleRead, anomaly.LostCommit)
+	}
+
+	// The search for the cause leaves out faults by their numbers. One must show a failover, and one must hit the replica.
+	faults := xslices.Filter(run.Events, func(e history.Event) bool { return e.Type == history.Inject })
+	needed := xslices.FilterMap(faults, func(e history.Event) (int, bool) { return e.Fault, e.Time > cuesOf(run, cue.Light)[0].Time })
+	needed = append(needed,
+		xslices.Find(faults, func(e history.Event) bool { return e.Shape == "leader" }).Fault,
+		xslices.Find(faults, func(e history.Event) bool { return e.Shape != "leader" && slices.Contains(e.Nodes, damaged) }).Fault,
+	)
+	session := inspect.NewSession(&inspect.Plan{Only: inspect.Selection{Faults: needed}})
+	if !fails(caller.WithArgs(t.Context(), caller.Args{Inspection: session}), trial) {
+		t.Errorf("the violation did not recur with the faults %v", needed)
+	}
+
+	search := shrink.Search{Tries: 1, Enough: 1, Seeds: 2, Parallel: 1, Better: func(*history.Run) {}}
+	search.Violates = func(ctx context.Context, candidate *history.Run) bool {
+		dir := t.TempDir()
+		if err := history.WriteRun(dir, candidate); err != nil {
+			t.Error(err)
+		}
+		replay, err := trial.Replay(dir)
+		return err == nil && fails(ctx, replay)
+	}
+	if smallest := search.Run(t.Context(), run, result.Violations); smallest == nil || len(smallest.History.Operations) > 10 {
+		t.Error("the run was not shrunk to a few operations")
 	}
 }
 

@@ -8,12 +8,13 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
-// mostReplicaReads is more than the keys that the register workload uses in a default trial.
+// mostReplicaReads covers the keys of a default trial without deletes, and takes well under a failover in most systems.
 const mostReplicaReads = 300
 
 // ReadReplica reads the data through a node that any fault of a whole schedule may have damaged: first the deleted keys, and
 // then the others, the latest first.
 func (g *Guests) ReadReplica(ctx context.Context, node cluster.Node) {
+	g.endPoll()
 	g.mu.Lock()
 	keys := g.usable()
 	slices.Reverse(keys)

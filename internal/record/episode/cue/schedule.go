@@ -16,8 +16,6 @@ type Reading struct {
 	Failover time.Duration
 	// Patience limits one attempt to make a node the leader.
 	Patience time.Duration
-	// Readable are the nodes that have clients.
-	Readable []string
 	// Recovered reports whether the system has got over the schedule's faults, so that more of them hide nothing.
 	Recovered func() bool
 }
@@ -26,5 +24,4 @@ type Reading struct {
 const (
 	NoTime    = "time ran out"
 	NotLeader = "they did not become the leader"
-	NoClients = "they have no clients"
 )
