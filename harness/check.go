@@ -65,11 +65,13 @@ func Check(t testing.TB, trial Trial) checker.Result {
 		plan = plan.inDir(dir)
 	}
 	run, result, err := plan.run(t.Context())
+	hasNoVerdict := err != nil && result.Verdict == ""
+	mayRemove := ours && !gotest.Artifacts()
 	switch {
-	case err != nil && result.Verdict == "" && ours && !gotest.Artifacts() && plan.leftNothing():
+	case hasNoVerdict && mayRemove && plan.leftNothing():
 		gotest.RemoveRun(t, plan.Dir)
 		t.Fatal(oneline.Lines(err.Error()))
-	case err != nil && result.Verdict == "":
+	case hasNoVerdict:
 		t.Fatalf("%s\nrun directory: %s", oneline.Lines(err.Error()), plan.Dir)
 	case err != nil:
 		t.Error(oneline.Lines(err.Error()))

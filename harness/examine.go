@@ -123,7 +123,8 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 		found.Serving, found.Startup = d.trial.layout.serving, d.measured.startup
 		e := examiner{
 			trialPlan: d.trial, Examination: &found, cluster: d.members, clients: d.clients, guard: d.guard, leaders: d.leaders,
-			restarting: &restarting, claim: claim, recoveryTimeout: d.waits.recovery(), began: time.Now(), ledger: service.NewLedger(trial.Target.LeaderOnly),
+			restarting: &restarting, claim: claim, recoveryTimeout: d.waits.recovery(), began: time.Now(),
+			ledger: service.NewLedger(trial.Target.LeaderOnly),
 		}
 		return whyNot(ctx, e.examine(ctx, workloads))
 	}
@@ -160,7 +161,7 @@ type examiner struct {
 	creates bool // the client declares history.CreateIfAbsent
 }
 
-// use makes the clients that are opened from now on carry out the workload.
+// use makes the clients that are opened from now on run the workload.
 func (e *examiner) use(workload Workload) {
 	e.clients = e.clients.forWorkload(workload)
 	e.trialPlan = e.clients.trial

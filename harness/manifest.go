@@ -154,10 +154,11 @@ func (f *manifestFile) finish(recorded *history.Run, measured *measurements) err
 }
 
 // needsVersion4 reports whether release 0.7.0 would misread the event. It would replay a held write on any port,
-// and knows neither shared terms nor cues.
+// and knows neither shared terms, cues nor site triggers without a line.
 func needsVersion4(e history.Event) bool {
 	heldOnPort := e.Write != nil && e.Port != ""
-	return heldOnPort || waitsForAnyCall(e) || e.Type == leadership.SharedTermEvent || cue.Of(e) != ""
+	isNewType := e.Type == leadership.SharedTermEvent || cue.Of(e) != ""
+	return heldOnPort || isNewType || waitsForAnyCall(e)
 }
 
 // waitsForAnyCall reports whether an event is that of a fault whose site trigger names no line.

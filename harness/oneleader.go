@@ -68,7 +68,8 @@ func (d *deployment) askOneNode(ctx context.Context, node cluster.Node) ([]pacin
 	if !d.trial.Target.listsLeaders() {
 		return d.sampler.Leaderships(ctx, node)
 	}
-	return guard.Call(ctx, d.guard, "the target's Leaders", targetLeaders{&d.trial.Target, someNodes{d.members, []cluster.Node{node}}, d.guard}.listClaims)
+	query := targetLeaders{&d.trial.Target, someNodes{d.members, []cluster.Node{node}}, d.guard}
+	return guard.Call(ctx, d.guard, "the target's Leaders", query.listClaims)
 }
 
 // A someNodes is a cluster that lists only some of its nodes.

@@ -45,7 +45,9 @@ func (t *trialPlan) withOwnWrites(writes ownWrites) *trialPlan {
 }
 
 // reviseOwnWrites returns the writes for another attempt, if one is needed. Left reports what could not be removed of a cluster.
-func (t *trialPlan) reviseOwnWrites(ctx context.Context, after *writable, run *history.Run, result checker.Result) (_ ownWrites, again bool, left error) {
+func (t *trialPlan) reviseOwnWrites(
+	ctx context.Context, after *writable, run *history.Run, result checker.Result,
+) (_ ownWrites, again bool, left error) {
 	unrecovered := xslices.Count(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.NoRecovery })
 	if t.ownWrites.when == drivers.WritesAroundSteps {
 		if stepsSucceeded(run) || unrecovered > 0 {

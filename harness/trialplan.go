@@ -53,7 +53,7 @@ func (t *trialPlan) forSecondCluster(dir string) *trialPlan {
 	})
 }
 
-// withWorkload returns the plan with which clients of the same cluster carry out another workload.
+// withWorkload returns the plan with which clients of the same cluster run another workload.
 func (t *trialPlan) withWorkload(workload Workload) *trialPlan {
 	return t.derive(func(t *trialPlan) { t.Workload = workload })
 }

@@ -89,7 +89,8 @@ func (t *episodeTally) addEpisode(end history.Event) {
 
 // snapshotLine matches a line that reports work on a snapshot, but not one that only says that there is none.
 var snapshotLine = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)\b(install|restor|send|sent|receiv|tak|took|creat|sav|start|appl|wr[io]t)\w* (a |the |new |remote |from )*snapshot|` +
+	return regexp.MustCompile(`(?i)\b(install|restor|send|sent|receiv|tak|took|creat|sav|start|appl|wr[io]t)\w* ` +
+		`(a |the |new |remote |from )*snapshot|` +
 		`snapshot (is |was )?(complete|installed|saved|created|taken|restored|applied|sent|received|written)`)
 })
 

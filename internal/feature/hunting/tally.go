@@ -126,7 +126,8 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 	if crash != nil && crash.Known != "" {
 		violations = append(violations, *crash)
 		countReason(t.Vacuous, "a known finding ended the trial before it was checked")
-		t.promises.Add(run.Trial.Seed, checker.Promises{{Name: claims.Known(crash.Known), Status: checker.Broken, Detail: policy.Of(manifest.Claim).Reason(crash.Known)}})
+		reason := policy.Of(manifest.Claim).Reason(crash.Known)
+		t.promises.Add(run.Trial.Seed, checker.Promises{{Name: claims.Known(crash.Known), Status: checker.Broken, Detail: reason}})
 	} else if crash != nil {
 		violations, unexpected = append(violations, *crash), append(unexpected, crash.Title())
 	} else {

@@ -142,7 +142,8 @@ func (m *Mix) drawToReach(d *draw, fixed spec.Trial, site knownSite, a attack) p
 	isCrowded := visitor.faults.siteTriggers() > sites.MaxBreakpoints/2
 	// The faults of a failed trial would find its bug again, and those of any trial would meet the site in the same state.
 	hasEpisodes := visitor.faults.has(fault.isEpisode) // whose length is not known beforehand
-	if site.failed || isCrowded || hasEpisodes || either(d.random) {
+	isUnsuited := site.failed || isCrowded || hasEpisodes
+	if isUnsuited || either(d.random) {
 		return m.draw(d, fixed.Or(spec.Trial{Workload: visitor.Workload, Settings: visitor.Settings}), 0)
 	}
 	maps.Copy(d.choices, visitor.choices)
