@@ -20,11 +20,12 @@ var simulatedAbsences = []option[time.Duration]{
 
 const longestSimulatedAbsence = 7 * time.Minute
 
-// withAbsence adds longAbsence to the patterns. It matters most where replicas merge their data.
+// withAbsence adds longAbsence to the patterns. Where replicas merge their data, it is the first of them, because
+// episodes have conflicts and interrupted repairs too, but no such absence.
 func (s *schedule) withAbsence(options []option[pattern]) []option[pattern] {
 	weight := 4
 	if s.leaderless {
-		weight = 12
+		weight = 18
 	}
 	if s.untimed { // whose other patterns have lower weights too
 		weight /= 4

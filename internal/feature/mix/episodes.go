@@ -98,8 +98,7 @@ func (m *Mix) episodesFor(d *draw) (lost, others []*candidate) {
 
 // planEpisodes gives a trial its episodes, and the cluster, the workload and the settings that suit them.
 func (m *Mix) planEpisodes(d *draw, p *plan, possible []*candidate) {
-	m.drawClusterOfEpisodes(d, p)
-	p.Workload = cmp.Or(p.Workload, deal(d, "workload of episodes", m.episodeWorkloads()))
+	m.drawSetupOfEpisodes(d, p)
 	if p.Deletes == 0 && m.drawsDeletes(p.Workload) {
 		p.Deletes = usualDeletes
 	}
@@ -138,28 +137,31 @@ func (m *Mix) planEpisodes(d *draw, p *plan, possible []*candidate) {
 	}
 }
 
-// drawClusterOfEpisodes chooses a cluster in which a burst of updates can cause a snapshot. That needs a demanding setting or
-// an old cluster.
-func (m *Mix) drawClusterOfEpisodes(d *draw, p *plan) {
+// drawSetupOfEpisodes chooses a workload, and a cluster in which a burst of its updates can cause a snapshot. That needs a
+// demanding setting or an old cluster.
+func (m *Mix) drawSetupOfEpisodes(d *draw, p *plan) {
 	// About this many updates succeed in the first half of a trial, at episodeRate.
 	const earlyUpdates, mostRate = 200, 10 * episodeRate
 	var ahead int
 	p.Trial, ahead = m.drawAge(d, "age of episodes")
+	p.Workload = cmp.Or(p.Workload, deal(d, "workload of episodes", m.episodeWorkloads()))
+	// Each workload has decks of its own, so that its first trial has the options that matter most.
+	ofWorkload := " of episodes with " + p.Workload
 	rate := float64(realTimeRate)
 	if m.virtual {
 		crossingRate := min(float64(episodeRate*ahead/earlyUpdates), mostRate)
-		rate = max(deal(d, "rate of episodes", episodeRates), crossingRate)
+		rate = max(deal(d, "rate"+ofWorkload, episodeRates), crossingRate)
 	}
 	p.Rate = cmp.Or(p.Rate, rate)
 	if p.Age > 0 {
 		return
 	}
 	settings := m.extremeSettings()
-	if !deal(d, "settings of episodes", mostSeeds) {
+	if !deal(d, "settings"+ofWorkload, mostSeeds) {
 		settings = m.drawSettings(d)
 	}
 	replicated := xslices.Filter(m.nodes, func(size option[int]) bool { return size.value > 1 })
-	p.Trial = p.Or(spec.Trial{Settings: settings, Nodes: deal(d, "nodes of episodes", replicated)})
+	p.Trial = p.Or(spec.Trial{Settings: settings, Nodes: deal(d, "nodes"+ofWorkload, replicated)})
 }
 
 // episodeWorkloads returns the hunt's workloads with weights that differ less. What a replica stores and restores is often

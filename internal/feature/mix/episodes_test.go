@@ -152,7 +152,7 @@ func TestEachWorkloadSoonHasEpisodes(t *testing.T) {
 	c := packageConfig()
 	c.Workloads = []harness.Workload{workloads.Register{}, workloads.Counter{}}
 	counters := xslices.Filter(drawAll(t, c, 6, 1, nil), func(trial spec.Trial) bool { return trial.Workload == "counter" })
-	wantDrawn(t, counters, []string{"meanwhile=many", "return=lead"}, nil)
+	wantDrawn(t, counters, []string{"meanwhile=many", "return=lead", "trailing_logs=1"}, nil)
 }
 
 func TestEpisodesHaveTheMostExtremeSettings(t *testing.T) {

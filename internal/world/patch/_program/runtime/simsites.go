@@ -229,7 +229,8 @@ func simVisit(breakpoint, site int32) (fail bool) {
 	if b.Visits == 0 {
 		return false
 	}
-	if b.Visits--; b.Visits > 0 {
+	b.Visits--
+	if b.Visits > 0 {
 		return false
 	}
 	ask := simCall{trap: protocol.Break, args: [6]uintptr{uintptr(breakpoint), uintptr(site - 1)}, immediate: true}
