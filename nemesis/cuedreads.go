@@ -47,7 +47,8 @@ func readInTurn(ctx context.Context, stage harness.Stage, reading cue.Reading, n
 		d.calm = time.Now()
 		recovered := d.poll(ctx, stage.Duration, burst, func(time.Duration) bool { return reading.Recovered() })
 		d.chooseGroup(ctx)
-		if d.validateElections() != nil || recovered && tour.hasShards(ctx) {
+		hasShards := recovered && tour.hasShards(ctx)
+		if hasShards || d.validateElections() != nil {
 			return
 		}
 		tour.plan(nodes, (lastFault/faultsPerEpisode+1)*faultsPerEpisode)
