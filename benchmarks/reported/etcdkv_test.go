@@ -2,7 +2,6 @@ package reported
 
 import (
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/rashomon-io/rashomon/rashomontest"
@@ -19,6 +18,11 @@ func etcdkv(snapshotThreshold string) rashomontest.System {
 			}
 		},
 	}
+}
+
+func alone(system rashomontest.System) rashomontest.System {
+	system.Nodes = 1
+	return system
 }
 
 var etcdkvProofs = []proof{
@@ -78,6 +82,20 @@ var etcdkvProofs = []proof{
 		s.restart(follower)
 		time.Sleep(time.Second)
 	}},
+	{"lone-voter-read", alone(etcdkv("10000")), "stale read", func(s scene) {
+		for round := range int64(5) { // the reads race with the first entry of the term
+			s.awaitWrite("n1", "x", round)
+			s.Inject("powerloss:n1:for=1s")
+			together(10, func(int) {
+				for range 1000 {
+					if _, _, err := s.Read("n1", "x"); err == nil {
+						return
+					}
+					time.Sleep(5 * time.Millisecond)
+				}
+			})
+		}
+	}},
 	{"pooled-proposal", etcdkv("10000"), "node crashed|stale read|replica diverged", func(s scene) {
 		leader, follower, _ := s.roles()
 		s.Kill(follower)
@@ -98,12 +116,28 @@ var etcdkvProofs = []proof{
 		s.restart(follower)
 		s.expectCount(follower, 1)
 	}},
-	{"unbuffered-delete", etcdkv("10000"), resurrected, func(s scene) {
-		leader, _, _ := s.roles()
-		for range 3 { // a commit may come between the delete and the read
-			s.must(s.request(leader, http.MethodPut, "/kv/x", "1"))
-			s.must(s.request(leader, http.MethodDelete, "/kv/x", ""))
-			s.expectDeleted("x", leader)
-		}
+	{"reply-before-save", alone(etcdkv("10000")), "lost commit|stale read", func(s scene) {
+		s.awaitWrite("n1", "x", 1)
+		time.Sleep(time.Second)
+		s.inject("pause:goroutine:for=1s@before:%s", s.site("etcdkv/wal.go", "write", "w.file.Write"))
+		s.must(s.Write("n1", "x", 2))
+		s.restart("n1")
+	}},
+	{"unloaded-snapshot", etcdkv("16"), "stale read", func(s scene) {
+		leader, follower, _ := s.roles()
+		time.Sleep(time.Second)
+		s.inject("partition:%s:reset:for=5s", follower)
+		s.fill(leader, 40)
+		s.inject("kill:writer:for=1s@%s:before:%s", follower, s.site("etcdkv/store.go", "restore", "s.mu.Lock"))
+		time.Sleep(10 * time.Second)
+		s.awaitRead(follower, "k0")
+	}},
+	{"unreported-snapshot", etcdkv("16"), "no recovery", func(s scene) {
+		leader, follower, _ := s.roles()
+		time.Sleep(time.Second)
+		s.inject("partition:%s:reset:for=5s", follower)
+		s.fill(leader, 40)
+		s.inject("kill:writer:for=1s@%s:before:%s", follower, s.site("etcdkv/wal.go", "write", "w.file.Write"))
+		time.Sleep(10 * time.Second)
 	}},
 }

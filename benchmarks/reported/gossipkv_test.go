@@ -26,14 +26,19 @@ const (
 	repairTime    = 90 * time.Second
 )
 
-// deleteWhileAway has n3 miss a delete.
-func deleteWhileAway(away time.Duration) func(scene) {
+func lasting(limit time.Duration, system rashomontest.System) rashomontest.System {
+	system.Duration = limit
+	return system
+}
+
+// deleteWhileAway has n3 miss a delete. The key is that old by then, and the others do something meanwhile.
+func deleteWhileAway(age time.Duration, meanwhile func(scene)) func(scene) {
 	return func(s scene) {
 		s.must(s.request("n3", http.MethodPut, "/kv/x", "1"))
-		time.Sleep(broadcastTime)
+		time.Sleep(age)
 		s.Cut("n3")
 		s.must(s.request("n1", http.MethodDelete, "/kv/x", ""))
-		time.Sleep(away)
+		meanwhile(s)
 		s.Heal()
 		time.Sleep(repairTime)
 		s.expectDeleted("x", s.Nodes()...)
@@ -41,7 +46,8 @@ func deleteWhileAway(away time.Duration) func(scene) {
 }
 
 var gossipkvProofs = []proof{
-	{"dropped-tombstone", gossipkv, resurrected, deleteWhileAway(15 * time.Second)},
+	{"aged-tombstone", lasting(time.Hour, gossipkv), resurrected, deleteWhileAway(31*time.Minute, func(scene) { time.Sleep(time.Minute) })},
+	{"dropped-tombstone", gossipkv, resurrected, deleteWhileAway(broadcastTime, func(scene) { time.Sleep(15 * time.Second) })},
 	{"equal-timestamps", gossipkv, "replica diverged", func(s scene) {
 		s.must(s.Write("n1", "x", 1))
 		s.must(s.Write("n2", "x", 2))
@@ -65,24 +71,9 @@ var gossipkvProofs = []proof{
 		time.Sleep(4 * time.Second)
 		s.Read("n1", "x")
 	}},
-	{"old-delete-time", gossipkv, resurrected, func(s scene) {
-		s.must(s.request("n1", http.MethodPut, "/kv/x", "1"))
-		time.Sleep(broadcastTime)
-		s.must(s.request("n1", http.MethodPut, "/kv/x", "2"))
-		s.must(s.request("n2", http.MethodDelete, "/kv/x", "")) // before n2 has heard of the second value
-		time.Sleep(repairTime)
-		s.expectDeleted("x", s.Nodes()...)
-	}},
-	{"periodic-save", gossipkv, "vanished", func(s scene) {
-		s.Cut("n1")
-		s.must(s.Write("n1", "x", 1))
-		s.restart("n1")
-	}},
-	{"short-tombstones", gossipkv, resurrected, deleteWhileAway(75 * time.Second)},
-	{"single-join", gossipkv, "replica diverged", func(s scene) {
-		time.Sleep(broadcastTime)
-		s.Cut("n3")
-		time.Sleep(75 * time.Second)
-		s.must(s.Write("n1", "x", 1))
-	}},
+	{"wall-clock-tombstones", gossipkv, resurrected, deleteWhileAway(broadcastTime, func(s scene) {
+		s.Inject("clock:n1:offset=1h")
+		s.Inject("clock:n2:offset=1h")
+		time.Sleep(time.Minute)
+	})},
 }

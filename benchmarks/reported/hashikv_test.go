@@ -1,6 +1,7 @@
 package reported
 
 import (
+	"net/http"
 	"sync/atomic"
 	"time"
 
@@ -21,12 +22,45 @@ func hashikv(snapshotThreshold string) rashomontest.System {
 	}
 }
 
+// compactPast makes the leader drop the entries that an absent follower lacks.
+func (s scene) compactPast(leader string) {
+	s.fill(leader, 40)
+	s.snapshot(leader)
+}
+
+// catchUpTime covers the longest that a leader waits before it tries a follower again.
+const catchUpTime = 30 * time.Second
+
 var hashikvProofs = []proof{
 	{"cancelled-snapshot", hashikv("16"), "log not found", func(s scene) {
 		leader, _, _ := s.roles()
 		s.fill(leader, 40)
 		s.snapshot(leader)
 		s.restart(leader)
+	}},
+	{"fast-restart", hashikv("16"), "stale read|lost commit", func(s scene) {
+		leader, follower, _ := s.roles()
+		s.must(s.Write(leader, "x", 1))
+		time.Sleep(time.Second)
+		s.snapshot(follower)
+		s.inject("partition:%s:reset:for=5s", follower)
+		s.must(s.Write(leader, "x", 2))
+		s.compactPast(leader)
+		// A leader that survives would send the snapshot again.
+		s.Inject(`kill:all:for=1s@log:"copied to local snapshot"`)
+		time.Sleep(catchUpTime)
+		s.transfer(follower)
+		s.awaitRead(follower, "x")
+	}},
+	{"ignored-snapshot", hashikv("16"), "stale read|lost commit", func(s scene) {
+		leader, follower, _ := s.roles()
+		s.Kill(follower)
+		s.must(s.Write(leader, "x", 1))
+		s.compactPast(leader)
+		s.Heal()
+		time.Sleep(catchUpTime)
+		s.transfer(follower)
+		s.awaitRead(follower, "x")
 	}},
 	{"live-snapshot", hashikv("8192"), wrongCount, func(s scene) {
 		leader, _, _ := s.roles()
@@ -47,6 +81,18 @@ var hashikvProofs = []proof{
 		s.must(s.Write(s.Leader(), "x", 1))
 		s.restart(s.Nodes()...)
 	}},
+	{"merged-restore", hashikv("16"), resurrected, func(s scene) {
+		leader, follower, _ := s.roles()
+		s.must(s.request(leader, http.MethodPut, "/kv/x", "1"))
+		time.Sleep(time.Second)
+		s.Reset(follower)
+		s.must(s.request(leader, http.MethodDelete, "/kv/x", ""))
+		s.compactPast(leader)
+		s.Heal()
+		time.Sleep(catchUpTime)
+		s.transfer(follower)
+		s.expectDeleted("x", follower)
+	}},
 	{"read-before-barrier", hashikv("8192"), "stale read", func(s scene) {
 		s.must(s.Write(s.Leader(), "x", 1))
 		s.restart(s.Nodes()...)
@@ -60,42 +106,5 @@ var hashikvProofs = []proof{
 				time.Sleep(50 * time.Millisecond)
 			}
 		})
-	}},
-	{"reused-connection", hashikv("8192"), "phantom read", func(s scene) {
-		leader, follower, _ := s.roles()
-		s.must(s.Write(follower, "x", 1))
-		s.must(s.Write(follower, "y", 2))
-		s.inject("latency:%s:to=%s:port=forward:delay=4s", follower, leader)
-		s.Read(follower, "x") // times out
-		s.Heal()
-		time.Sleep(10 * time.Second)
-		s.Read(follower, "y")
-	}},
-	{"unchecked-apply", hashikv("8192"), "lost commit", func(s scene) {
-		old, _, _ := s.roles()
-		s.Cut(old)
-		s.Write(old, "x", 1) // must not succeed
-		s.awaitWrite(s.Leader(old), "y", 1)
-	}},
-	{"unsnapshotted-table", hashikv("8192"), wrongCount, func(s scene) {
-		leader, _, _ := s.roles()
-		s.must(s.increment(leader))
-		time.Sleep(time.Second)
-		for _, node := range s.Nodes() {
-			s.snapshot(node)
-		}
-		s.restart(s.Nodes()...)
-		s.expectCount(s.Leader(), 1)
-	}},
-	{"unverified-read", hashikv("8192"), "stale read", func(s scene) {
-		for round := range int64(3) { // the reads race with the old leader's check of its lease
-			old, _, _ := s.roles()
-			s.awaitWrite(old, "x", 2*round)
-			s.Cut(old)
-			s.inject("pause:%s:for=6s", old)
-			s.awaitWrite(s.Leader(old), "x", 2*round+1)
-			together(20, func(int) { s.Read(old, "x") })
-			s.Heal()
-		}
 	}},
 }

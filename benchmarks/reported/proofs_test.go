@@ -1,6 +1,7 @@
 package reported
 
 import (
+	"cmp"
 	"flag"
 	"os"
 	"os/exec"
@@ -29,7 +30,7 @@ func TestScenario(t *testing.T) {
 	for _, p := range proofs {
 		t.Run(p.bug, func(t *testing.T) {
 			system := p.system
-			system.Nodes = 3
+			system.Nodes = cmp.Or(system.Nodes, 3)
 			system.Dial = dial
 			if *withBug {
 				system.Args = func(n rashomontest.Node) []string { return append(p.system.Args(n), "--bug", p.bug) }

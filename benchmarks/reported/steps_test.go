@@ -1,6 +1,7 @@
 package reported
 
 import (
+	"cmp"
 	"embed"
 	"fmt"
 	"net/http"
@@ -73,6 +74,17 @@ func (s scene) request(node, method, path, body string) error {
 func (s scene) snapshot(node string) {
 	s.Helper()
 	s.must(s.request(node, http.MethodPost, "/snapshot", ""))
+}
+
+// transfer makes a node the leader.
+func (s scene) transfer(to string) {
+	s.Helper()
+	s.Await("a transfer to "+to, func() error {
+		if leader := s.Leader(); leader != to {
+			return cmp.Or(s.request(leader, http.MethodPost, "/transfer/"+to, ""), fmt.Errorf("%s led", leader))
+		}
+		return nil
+	})
 }
 
 func (s scene) increment(node string) error {

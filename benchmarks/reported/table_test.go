@@ -18,6 +18,8 @@ var (
 type row struct {
 	name, service, target, half string
 	symptoms                    []string
+	// release says whether 23094fd4 finds it.
+	release string
 }
 
 func readTable(tb testing.TB) (rows []row) {
@@ -36,7 +38,7 @@ func readTable(tb testing.TB) (rows []row) {
 		cell := func(column string) string { return cells[slices.Index(header, column)] }
 		rows = append(rows, row{
 			name: cell("name"), service: cell("service"), target: cell("target"), half: cell("half"),
-			symptoms: strings.Split(cell("symptom"), "|"),
+			symptoms: strings.Split(cell("symptom"), "|"), release: cell("23094fd4"),
 		})
 	}
 	return rows
@@ -98,6 +100,21 @@ func TestTable(t *testing.T) {
 		}
 		if file, err := os.ReadFile(r.service + "/target.yaml"); err != nil || !strings.Contains(string(file), "- "+r.name+"\n") {
 			t.Errorf("the target file of %s lacks the option %s (%v)", r.service, r.name, err)
+		}
+	}
+}
+
+func TestHalvesAreEven(t *testing.T) {
+	const want = 6
+	counts := map[[2]string]int{}
+	for _, r := range readTable(t) {
+		counts[[2]string{r.half, r.release}]++
+	}
+	for _, half := range halves {
+		for _, outcome := range []string{"found", "missed"} {
+			if got := counts[[2]string{half, outcome}]; got != want {
+				t.Errorf("%s has %d bugs that 23094fd4 has %s, want %d", half, got, outcome, want)
+			}
 		}
 	}
 }

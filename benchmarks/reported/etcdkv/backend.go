@@ -13,8 +13,8 @@ var bucket = []byte("state")
 // A backend is a bbolt file, and a batch of changes that are not yet in it. It is not safe for concurrent use.
 type backend struct {
 	db *bolt.DB
-	// batch has nil for a deleted key, and buffer is what reads see of the batch.
-	batch, buffer map[string]*string
+	// batch has nil for a deleted key.
+	batch map[string]*string
 }
 
 func openBackend(path string) *backend {
@@ -25,11 +25,11 @@ func openBackend(path string) *backend {
 		_, err := tx.CreateBucketIfNotExists(bucket)
 		return err
 	}))
-	return &backend{db: db, batch: map[string]*string{}, buffer: map[string]*string{}}
+	return &backend{db: db, batch: map[string]*string{}}
 }
 
 func (b *backend) get(key string) (value string, found bool) {
-	if changed, ok := b.buffer[key]; ok {
+	if changed, ok := b.batch[key]; ok {
 		if changed == nil {
 			return "", false
 		}
@@ -43,17 +43,9 @@ func (b *backend) get(key string) (value string, found bool) {
 	return value, found
 }
 
-func (b *backend) put(key, value string) {
-	b.batch[key] = &value
-	b.buffer[key] = &value
-}
+func (b *backend) put(key, value string) { b.batch[key] = &value }
 
-func (b *backend) delete(key string) {
-	b.batch[key] = nil
-	if !unbufferedDelete.On() {
-		b.buffer[key] = nil
-	}
-}
+func (b *backend) delete(key string) { b.batch[key] = nil }
 
 // commit makes the whole batch durable, or none of it.
 func (b *backend) commit() {
@@ -71,7 +63,6 @@ func (b *backend) commit() {
 		return nil
 	}))
 	clear(b.batch)
-	clear(b.buffer)
 }
 
 // all commits the batch, and returns every key and value.

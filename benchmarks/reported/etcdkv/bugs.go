@@ -8,13 +8,17 @@ const (
 	earlyIndex           bug.Name = "early-index"
 	ghostEntries         bug.Name = "ghost-entries"
 	lateRestore          bug.Name = "late-restore"
+	loneVoterRead        bug.Name = "lone-voter-read"
 	pooledProposal       bug.Name = "pooled-proposal"
 	repeatedProposal     bug.Name = "repeated-proposal"
 	replayedEntries      bug.Name = "replayed-entries"
-	unbufferedDelete     bug.Name = "unbuffered-delete"
+	replyBeforeSave      bug.Name = "reply-before-save"
+	unloadedSnapshot     bug.Name = "unloaded-snapshot"
+	unreportedSnapshot   bug.Name = "unreported-snapshot"
 )
 
 var bugs = []bug.Name{
 	commitBeforeSnapshot, earlyIndex, ghostEntries, lateRestore,
-	pooledProposal, repeatedProposal, replayedEntries, unbufferedDelete,
+	loneVoterRead, pooledProposal, repeatedProposal, replayedEntries,
+	replyBeforeSave, unloadedSnapshot, unreportedSnapshot,
 }

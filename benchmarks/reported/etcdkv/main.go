@@ -41,6 +41,10 @@ func main() {
 		}
 	}
 	s := newServer(n.raft, n.store)
+	if len(cluster) == 1 && !loneVoterRead.On() {
+		// Raft gives a single voter its saved commit index to read at, which a power loss may have set back.
+		s.leastReadIndex = n.replayEnd
+	}
 	go n.run(t, s)
 	go func() { log.Fatal(http.ListenAndServe(*raftListen, t)) }()
 

@@ -115,7 +115,11 @@ func (n *node) save(ready raft.Ready) {
 		n.snapshotIndex = ready.Snapshot.Metadata.Index
 		n.committed = n.snapshotIndex
 	}
-	n.wal.save(ready.Entries, ready.HardState, ready.MustSync)
+	if replyBeforeSave.On() && len(n.voters.Voters) == 1 {
+		n.wal.saveInBackground(ready.Entries, ready.HardState, ready.MustSync)
+	} else {
+		n.wal.save(ready.Entries, ready.HardState, ready.MustSync)
+	}
 	check(n.storage.Append(ready.Entries))
 }
 

@@ -44,6 +44,8 @@ type server struct {
 	// last holds the latest id. A request keeps it while proposing, so that proposals leave in order.
 	last    chan id
 	buffers chan *bytes.Buffer
+	// leastReadIndex is an entry that every read waits for.
+	leastReadIndex uint64
 }
 
 func newServer(r raft.Node, state *store) *server {
@@ -64,7 +66,7 @@ func (s *server) execute(ctx context.Context, c kv.Command) (kv.Result, error) {
 		index, err = s.readIndex(ctx)
 	}
 	if err == nil {
-		err = s.store.await(ctx, index)
+		err = s.store.await(ctx, max(index, s.leastReadIndex))
 	}
 	if err != nil {
 		return kv.Result{}, fmt.Errorf("%w: %v", kv.ErrRejected, err)

@@ -43,6 +43,9 @@ func openStore(path string) *store {
 
 // resume brings a store that has just been opened up to the log's snapshot, and starts its commits.
 func (s *store) resume(snapshot raftpb.Snapshot) {
+	if unloadedSnapshot.On() {
+		s.advance(max(s.applied, snapshot.Metadata.Index))
+	}
 	if s.applied < snapshot.Metadata.Index {
 		s.restore(snapshot)
 	}

@@ -16,10 +16,13 @@ options:
     - early-index
     - ghost-entries
     - late-restore
+    - lone-voter-read
     - pooled-proposal
     - repeated-proposal
     - replayed-entries
-    - unbuffered-delete
+    - reply-before-save
+    - unloaded-snapshot
+    - unreported-snapshot
 settings:
   snapshots: ["10000", "256", "16"] # log entries between snapshots
 claims: {cap: CP, guarantees: [linearizable], available: majority}

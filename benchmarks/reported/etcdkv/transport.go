@@ -78,7 +78,7 @@ func (t *transport) report(peer uint64, snapshot, delivered bool) {
 		status = raft.SnapshotFailure
 		t.raft.ReportUnreachable(peer)
 	}
-	if snapshot {
+	if snapshot && !unreportedSnapshot.On() {
 		t.raft.ReportSnapshot(peer, status)
 	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"sync"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -24,6 +25,8 @@ type wal struct {
 	path  string
 	file  *os.File
 	grown int
+	// background counts the running calls of saveInBackground.
+	background sync.WaitGroup
 }
 
 // contents are what a log amounts to. The entries follow the snapshot.
@@ -64,7 +67,17 @@ func (w *wal) save(entries []raftpb.Entry, state raftpb.HardState, sync bool) {
 	w.write(appendUpdate(nil, entries, state), sync)
 }
 
+// saveInBackground waits only for the previous entries.
+func (w *wal) saveInBackground(entries []raftpb.Entry, state raftpb.HardState, sync bool) {
+	if len(entries) == 0 && !sync { // The commit index need not be saved.
+		return
+	}
+	w.background.Wait()
+	w.background.Go(func() { w.save(entries, state, sync) })
+}
+
 func (w *wal) saveSnapshot(snapshot raftpb.Snapshot) {
+	w.background.Wait()
 	w.write(appendRecord(nil, snapshotRecord, &snapshot), true)
 	if w.grown > maxGrowth {
 		w.rewrite(replay(w.path))

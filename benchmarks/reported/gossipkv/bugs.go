@@ -4,17 +4,15 @@ import "github.com/rashomon-io/rashomon/benchmarks/reported/internal/bug"
 
 // ../bugs.tsv describes these.
 const (
-	droppedTombstone bug.Name = "dropped-tombstone"
-	equalTimestamps  bug.Name = "equal-timestamps"
-	futureTimestamp  bug.Name = "future-timestamp"
-	mergeRace        bug.Name = "merge-race"
-	oldDeleteTime    bug.Name = "old-delete-time"
-	periodicSave     bug.Name = "periodic-save"
-	shortTombstones  bug.Name = "short-tombstones"
-	singleJoin       bug.Name = "single-join"
+	agedTombstone       bug.Name = "aged-tombstone"
+	droppedTombstone    bug.Name = "dropped-tombstone"
+	equalTimestamps     bug.Name = "equal-timestamps"
+	futureTimestamp     bug.Name = "future-timestamp"
+	mergeRace           bug.Name = "merge-race"
+	wallClockTombstones bug.Name = "wall-clock-tombstones"
 )
 
 var bugs = []bug.Name{
-	droppedTombstone, equalTimestamps, futureTimestamp, mergeRace,
-	oldDeleteTime, periodicSave, shortTombstones, singleJoin,
+	agedTombstone, droppedTombstone, equalTimestamps, futureTimestamp,
+	mergeRace, wallClockTombstones,
 }

@@ -51,9 +51,6 @@ func stayJoined(list *memberlist.Memberlist, peer, address string) {
 				log.Printf("joining %s: %v", peer, err)
 			}
 		}
-		if singleJoin.On() {
-			return
-		}
 		time.Sleep(rejoinInterval)
 	}
 }

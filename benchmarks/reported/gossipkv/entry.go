@@ -1,10 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/rashomon-io/rashomon/benchmarks/reported/internal/kv"
 )
+
+const tombstoneLifetime = 30 * time.Minute
 
 // An entry is one version of a key. A deleted one is a tombstone.
 type entry struct {
@@ -27,22 +30,24 @@ func (e entry) next(c kv.Command, node string) entry {
 		next.Time = now.UnixNano()
 	case equalTimestamps.On():
 		next.Time = max(now.Truncate(time.Second).UnixNano(), e.Time)
-	case oldDeleteTime.On() && next.Deleted:
-		next.Time = e.Time
 	default:
 		next.Time = max(now.UnixNano(), e.Time+1)
 	}
 	if next.Deleted {
-		next.Lifetime = tombstoneLifetime()
+		next.Lifetime = tombstoneLifetime
+		if agedTombstone.On() {
+			next.Lifetime -= now.Sub(time.Unix(0, cmp.Or(e.Time, next.Time)))
+		}
 	}
 	return next
 }
 
-func tombstoneLifetime() time.Duration {
-	if shortTombstones.On() {
-		return time.Minute
+// expired reports whether a tombstone is no longer kept.
+func (e entry) expired() bool {
+	if wallClockTombstones.On() {
+		return time.Since(time.Unix(0, e.Time)) > tombstoneLifetime
 	}
-	return 30 * time.Minute
+	return e.Lifetime <= 0
 }
 
 // supersedes orders the versions of a key in the same way at every node.

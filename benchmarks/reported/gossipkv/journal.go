@@ -24,7 +24,7 @@ func (j *journal) load() []entry {
 }
 
 func (j *journal) append(entries []entry) {
-	if len(entries) == 0 || periodicSave.On() {
+	if len(entries) == 0 {
 		return
 	}
 	_, err := j.file.Write(frame(entries))

@@ -129,7 +129,7 @@ func (s *store) reap() {
 			continue
 		}
 		e.Lifetime -= reapInterval
-		if e.Lifetime > 0 {
+		if !e.expired() {
 			s.entries[key] = e
 		} else {
 			delete(s.entries, key)

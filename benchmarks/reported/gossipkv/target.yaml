@@ -11,14 +11,12 @@ args:
 options:
   bug:
     - none
+    - aged-tombstone
     - dropped-tombstone
     - equal-timestamps
     - future-timestamp
     - merge-race
-    - old-delete-time
-    - periodic-save
-    - short-tombstones
-    - single-join
+    - wall-clock-tombstones
 claims:
   cap: AP
   guarantees: [converges, last writer wins, read your writes, monotonic reads]

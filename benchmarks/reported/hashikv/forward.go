@@ -41,15 +41,12 @@ func (p *pool) forward(ctx context.Context, c kv.Command) (kv.Result, error) {
 		return kv.Result{}, err
 	}
 	var r reply
-	err = receive(conn, &r)
-	if err == nil || reusedConnection.On() {
-		p.release(conn)
-	} else {
+	if err := receive(conn, &r); err != nil {
 		conn.Close()
-	}
-	switch {
-	case err != nil:
 		return kv.Result{}, err
+	}
+	p.release(conn)
+	switch {
 	case r.Rejected:
 		return kv.Result{}, fmt.Errorf("%w by %s", kv.ErrRejected, p.address)
 	case r.Error != "":

@@ -5,6 +5,7 @@ import (
 	"log"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -24,6 +25,9 @@ func newTables() tables {
 type fsm struct {
 	mu sync.RWMutex
 	tables
+	checkpoint checkpoint
+	// loaded is set once the node has started.
+	loaded atomic.Bool
 }
 
 func newFSM() *fsm { return &fsm{tables: newTables()} }

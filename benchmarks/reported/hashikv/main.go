@@ -7,6 +7,7 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/benchmarks/reported/internal/bug"
 	"github.com/rashomon-io/rashomon/benchmarks/reported/internal/kv"
@@ -27,10 +28,12 @@ func main() {
 	flag.Parse()
 
 	state := newFSM()
+	state.checkpoint = checkpoint(filepath.Join(c.dir, "checkpoint"))
 	r, err := openRaft(c, state)
 	if err != nil {
 		log.Fatal(err)
 	}
+	state.loaded.Store(true)
 	s := &server{raft: r, state: state, pools: map[string]*pool{}}
 	for id, address := range forwardPeers {
 		s.pools[id] = newPool(address)

@@ -23,7 +23,7 @@ type config struct {
 }
 
 // openRaft starts the node from its directory. At the first start, all peers become voters.
-func openRaft(c config, state raft.FSM) (*raft.Raft, error) {
+func openRaft(c config, state *fsm) (*raft.Raft, error) {
 	settings := raft.DefaultConfig()
 	settings.LocalID = raft.ServerID(c.id)
 	settings.LogLevel = "INFO"
@@ -55,6 +55,10 @@ func openRaft(c config, state raft.FSM) (*raft.Raft, error) {
 		if err := raft.BootstrapCluster(settings, logs, logs, snapshots, transport, voters(c.raftPeers)); err != nil {
 			return nil, err
 		}
+	}
+	settings.NoSnapshotRestoreOnStart, err = state.checkpoint.load(state)
+	if err != nil {
+		return nil, err
 	}
 	return raft.NewRaft(settings, state, logs, logs, snapshots, transport)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -16,8 +15,6 @@ type server struct {
 	raft  *raft.Raft
 	state *fsm
 	pools map[string]*pool
-	// barrierTerm is the last term in which this node has passed a barrier as the leader.
-	barrierTerm atomic.Uint64
 }
 
 func (s *server) execute(ctx context.Context, c kv.Command) (kv.Result, error) {
@@ -49,15 +46,7 @@ func (s *server) awaitCurrentState() error {
 	if readBeforeBarrier.On() {
 		return s.raft.VerifyLeader().Error()
 	}
-	term := s.raft.CurrentTerm()
-	if unverifiedRead.On() && s.barrierTerm.Load() == term {
-		return nil
-	}
-	if err := s.raft.Barrier(kv.Timeout).Error(); err != nil {
-		return err
-	}
-	s.barrierTerm.Store(term)
-	return nil
+	return s.raft.Barrier(kv.Timeout).Error()
 }
 
 func (s *server) update(c kv.Command) (kv.Result, error) {
@@ -66,10 +55,6 @@ func (s *server) update(c kv.Command) (kv.Result, error) {
 		return kv.Result{}, err
 	}
 	future := s.raft.Apply(data, kv.Timeout)
-	needsResponse := c.Op == kv.Swap
-	if uncheckedApply.On() && !needsResponse {
-		return kv.Result{}, nil
-	}
 	if err := future.Error(); err != nil {
 		return kv.Result{}, err
 	}

@@ -19,10 +19,9 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	frozen := newFSM()
+	frozen.checkpoint = f.checkpoint
 	maps.Copy(frozen.Values, f.Values)
-	if !unsnapshottedTable.On() {
-		maps.Copy(frozen.Counters, f.Counters)
-	}
+	maps.Copy(frozen.Counters, f.Counters)
 	return snapshot{frozen}, nil
 }
 
@@ -36,19 +35,38 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	if err != nil || cancelledSnapshot.On() {
 		return errors.Join(err, sink.Cancel())
 	}
-	return sink.Close()
+	s.source.checkpoint.discard()
+	if err := sink.Close(); err != nil {
+		return err
+	}
+	return s.source.checkpoint.save(data)
 }
 
 func (snapshot) Release() {}
 
 func (f *fsm) Restore(r io.ReadCloser) error {
 	defer r.Close()
+	if ignoredSnapshot.On() && f.loaded.Load() {
+		return nil
+	}
+	data, err := io.ReadAll(r)
+	if err != nil {
+		return err
+	}
 	restored := newTables()
-	if err := json.NewDecoder(r).Decode(&restored); err != nil {
+	if err := json.Unmarshal(data, &restored); err != nil {
+		return err
+	}
+	if err := f.checkpoint.save(data); err != nil {
 		return err
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if mergedRestore.On() {
+		maps.Copy(f.Values, restored.Values)
+		maps.Copy(f.Counters, restored.Counters)
+		return nil
+	}
 	f.tables = restored
 	return nil
 }

@@ -15,13 +15,12 @@ options:
   bug:
     - none
     - cancelled-snapshot
+    - fast-restart
+    - ignored-snapshot
     - live-snapshot
     - memory-log
+    - merged-restore
     - read-before-barrier
-    - reused-connection
-    - unchecked-apply
-    - unsnapshotted-table
-    - unverified-read
 settings:
   snapshots: ["8192", "256", "16"] # log entries between snapshots
 claims: {cap: CP, guarantees: [linearizable], available: majority}
