@@ -2,7 +2,6 @@ package reported
 
 import (
 	"net/http"
-	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/rashomontest"
@@ -62,21 +61,6 @@ var hashikvProofs = []proof{
 		s.transfer(follower)
 		s.awaitRead(follower, "x")
 	}},
-	{"live-snapshot", hashikv("8192"), wrongCount, func(s scene) {
-		leader, _, _ := s.roles()
-		var increments atomic.Int64
-		together(4, func(client int) {
-			for i := range 20 {
-				if client == 0 && i == 5 {
-					together(3, func(node int) { s.snapshot(s.Nodes()[node]) })
-				}
-				s.must(s.increment(leader))
-				increments.Add(1)
-			}
-		})
-		s.restart(s.Nodes()...)
-		s.expectCount(s.Leader(), increments.Load())
-	}},
 	{"memory-log", hashikv("8192"), "lost commit", func(s scene) {
 		s.must(s.Write(s.Leader(), "x", 1))
 		s.restart(s.Nodes()...)
@@ -106,5 +90,11 @@ var hashikvProofs = []proof{
 				time.Sleep(50 * time.Millisecond)
 			}
 		})
+	}},
+	{"unchecked-apply", hashikv("8192"), "lost commit", func(s scene) {
+		old, _, _ := s.roles()
+		s.Cut(old)
+		s.Write(old, "x", 1) // must not succeed
+		s.awaitWrite(s.Leader(old), "y", 1)
 	}},
 }

@@ -7,13 +7,13 @@ const (
 	cancelledSnapshot bug.Name = "cancelled-snapshot"
 	fastRestart       bug.Name = "fast-restart"
 	ignoredSnapshot   bug.Name = "ignored-snapshot"
-	liveSnapshot      bug.Name = "live-snapshot"
 	memoryLog         bug.Name = "memory-log"
 	mergedRestore     bug.Name = "merged-restore"
 	readBeforeBarrier bug.Name = "read-before-barrier"
+	uncheckedApply    bug.Name = "unchecked-apply"
 )
 
 var bugs = []bug.Name{
-	cancelledSnapshot, fastRestart, ignoredSnapshot, liveSnapshot,
-	memoryLog, mergedRestore, readBeforeBarrier,
+	cancelledSnapshot, fastRestart, ignoredSnapshot, memoryLog,
+	mergedRestore, readBeforeBarrier, uncheckedApply,
 }

@@ -55,6 +55,10 @@ func (s *server) update(c kv.Command) (kv.Result, error) {
 		return kv.Result{}, err
 	}
 	future := s.raft.Apply(data, kv.Timeout)
+	needsResponse := c.Op == kv.Swap
+	if uncheckedApply.On() && !needsResponse {
+		return kv.Result{}, nil
+	}
 	if err := future.Error(); err != nil {
 		return kv.Result{}, err
 	}

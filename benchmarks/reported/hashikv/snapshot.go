@@ -13,9 +13,6 @@ import (
 type snapshot struct{ source *fsm }
 
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
-	if liveSnapshot.On() {
-		return snapshot{f}, nil
-	}
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	frozen := newFSM()
@@ -26,9 +23,7 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 }
 
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
-	s.source.mu.RLock()
 	data, err := json.Marshal(s.source.tables)
-	s.source.mu.RUnlock()
 	if err == nil {
 		_, err = sink.Write(data)
 	}

@@ -17,10 +17,10 @@ options:
     - cancelled-snapshot
     - fast-restart
     - ignored-snapshot
-    - live-snapshot
     - memory-log
     - merged-restore
     - read-before-barrier
+    - unchecked-apply
 settings:
   snapshots: ["8192", "256", "16"] # log entries between snapshots
 claims: {cap: CP, guarantees: [linearizable], available: majority}
