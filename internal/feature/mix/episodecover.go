@@ -103,6 +103,8 @@ func (v *cover) gain(c *candidate) (gain float64) {
 func (c *candidate) worthOfFaults() float64 {
 	keepsMemory := c.outage.Cuts || c.outage.Freezes()
 	switch {
+	case c.Victims == episode.All && c.outage.LosesUnsyncedData: // No replica keeps what it has not synced.
+		return 4
 	case c.Victims != episode.Leader:
 		return 1
 	case keepsMemory && c.With == episode.ClockBack: // By its own clock, it has not been away. Leases assume otherwise.

@@ -21,6 +21,8 @@ const (
 	episodesInRealTime = 2
 	// realTimeRate is lower than episodeRate, because the load is steady in real time.
 	realTimeRate = 100
+	// loneEpisodesWeight takes the place of the weight of singleNode.
+	loneEpisodesWeight = 9
 	// episodeRate is that of the bursts. In between, the load is light.
 	episodeRate = 200
 	// episodeWarmup lets some keys come to rest before the first episode.
@@ -29,6 +31,9 @@ const (
 
 // episodeRates has a higher one, which reaches higher thresholds and narrower races.
 var episodeRates = []option[float64]{{value: episodeRate, weight: 4}, {value: 3 * episodeRate, weight: 1}}
+
+// episodeSyncTimes are mostly long. An episode has one try at each race, and many last as long as a sync does.
+var episodeSyncTimes = []option[time.Duration]{{value: 10 * ms, weight: 4}, {value: 20 * ms, weight: 2}, {value: 0, weight: 2}}
 
 // A trialSort says where a seed's faults come from.
 type trialSort string
@@ -98,7 +103,12 @@ func (m *Mix) episodesFor(d *draw) (lost, others []*candidate) {
 
 // planEpisodes gives a trial its episodes, and the cluster, the workload and the settings that suit them.
 func (m *Mix) planEpisodes(d *draw, p *plan, possible []*candidate) {
-	m.drawSetupOfEpisodes(d, p)
+	alone := xslices.Filter(possible, (*candidate).suitsOneNode)
+	m.drawSetupOfEpisodes(d, p, len(alone) > 0)
+	drawn := m.episodes.drawn
+	if p.Nodes == 1 {
+		possible, drawn = alone, m.episodes.drawnAlone
+	}
 	if p.Deletes == 0 && m.drawsDeletes(p.Workload) {
 		p.Deletes = usualDeletes
 	}
@@ -107,20 +117,7 @@ func (m *Mix) planEpisodes(d *draw, p *plan, possible []*candidate) {
 		count = episodesPerTrial
 	}
 	for i := range count {
-		failsSyncs, losesData := p.faults.has(fault.failsSyncs), p.faults.has(fault.losesUnsyncedData) // see faults.allow
-		candidates := xslices.Filter(possible, func(c *candidate) bool {
-			if c.second.FailsSyncs {
-				return !losesData
-			}
-			return !failsSyncs || !c.outage.LosesUnsyncedData && !c.crash.LosesUnsyncedData
-		})
-		if i == 0 { // Rare lines follow other faults.
-			candidates = preferring(candidates, func(c *candidate) bool { return c.Moment != episode.Trigger })
-		}
-		if i == count-1 { // so that no victim stays unread
-			candidates = preferring(candidates, func(c *candidate) bool { return c.Return == episode.Leads })
-		}
-		f := m.episodes.drawn.take(d.random, p.Workload, candidates).word()
+		f := drawn.take(d.random, p.Workload, p.candidatesAt(i, count, possible)).word()
 		if f.episode.Moment == episode.Trigger {
 			f = m.withTrigger(d, f)
 		}
@@ -130,16 +127,36 @@ func (m *Mix) planEpisodes(d *draw, p *plan, possible []*candidate) {
 	if !m.virtual {
 		return
 	}
-	p.SyncTime = cmp.Or(p.SyncTime, deal(d, "sync time of episodes", syncTimes))
+	p.SyncTime = cmp.Or(p.SyncTime, deal(d, "sync time of episodes", episodeSyncTimes))
 	if latency := latency("all"); either(d.random) && m.faults.contains(p.Nodes, latency) && m.allows(d, latency) {
 		latency.Delay = span{ms, 8 * ms}.choose(d.random) // enough for a fault to come between two steps of a protocol
 		p.faults.add(latency.lasting())
 	}
 }
 
+// candidatesAt returns the episodes that suit a position among those of a trial, given the earlier ones.
+func (p *plan) candidatesAt(position, count int, possible []*candidate) []*candidate {
+	failsSyncs, losesData := p.faults.has(fault.failsSyncs), p.faults.has(fault.losesUnsyncedData) // see faults.allow
+	candidates := xslices.Filter(possible, func(c *candidate) bool {
+		if c.second.FailsSyncs {
+			return !losesData
+		}
+		return !failsSyncs || !c.outage.LosesUnsyncedData && !c.crash.LosesUnsyncedData
+	})
+	switch {
+	case position == 0 && p.Nodes == 1: // No replica has what it loses.
+		return preferring(candidates, func(c *candidate) bool { return c.outage.LosesUnsyncedData })
+	case position == 0: // Rare steps follow other faults.
+		return preferring(candidates, func(c *candidate) bool { return c.Moment != episode.Trigger })
+	case position == count-1: // so that no victim stays unread
+		return preferring(candidates, func(c *candidate) bool { return c.Return == episode.Leads })
+	}
+	return candidates
+}
+
 // drawSetupOfEpisodes chooses a workload, and a cluster in which a burst of its updates can cause a snapshot. That needs a
 // demanding setting or an old cluster.
-func (m *Mix) drawSetupOfEpisodes(d *draw, p *plan) {
+func (m *Mix) drawSetupOfEpisodes(d *draw, p *plan, mayBeAlone bool) {
 	// About this many updates succeed in the first half of a trial, at episodeRate.
 	const earlyUpdates, mostRate = 200, 10 * episodeRate
 	var ahead int
@@ -160,8 +177,13 @@ func (m *Mix) drawSetupOfEpisodes(d *draw, p *plan) {
 	if !deal(d, "settings"+ofWorkload, mostSeeds) {
 		settings = m.drawSettings(d)
 	}
-	replicated := xslices.Filter(m.nodes, func(size option[int]) bool { return size.value > 1 })
-	p.Trial = p.Or(spec.Trial{Settings: settings, Nodes: deal(d, "nodes"+ofWorkload, replicated)})
+	sizes := xslices.FilterMap(m.nodes, func(size option[int]) (option[int], bool) {
+		if size.value == 1 { // Its trials cost little, and nothing else covers their episodes.
+			size.weight = loneEpisodesWeight
+		}
+		return size, size.value > 1 || mayBeAlone
+	})
+	p.Trial = p.Or(spec.Trial{Settings: settings, Nodes: deal(d, "nodes"+ofWorkload, sizes)})
 }
 
 // episodeWorkloads returns the hunt's workloads with weights that differ less. What a replica stores and restores is often

@@ -155,6 +155,14 @@ func TestEachWorkloadSoonHasEpisodes(t *testing.T) {
 	wantDrawn(t, counters, []string{"meanwhile=many", "return=lead", "trailing_logs=1"}, nil)
 }
 
+func TestASingleNodeSoonHasEpisodes(t *testing.T) {
+	c := packageConfig()
+	c.Fixed.Workload = "register"
+	alone := xslices.Filter(drawAll(t, c, 12, 1, nil), func(trial spec.Trial) bool { return trial.Nodes == 1 && len(episodesOf(trial)) > 0 })
+	wantPossible(t, c, alone)
+	wantDrawn(t, alone, []string{"episode:leader:powerloss"}, []string{"partition", "latency", "follower", "moment=election", "return=lead"})
+}
+
 func TestEpisodesHaveTheMostExtremeSettings(t *testing.T) {
 	c := packageConfig()
 	c.Trial.Target.Settings = []harness.Setting{

@@ -19,7 +19,8 @@ type episodeSpace struct {
 	all []*candidate
 	// ruledOut says which choices no episode has, and why.
 	ruledOut []string
-	drawn    *cover
+	// drawnAlone counts the episodes of single nodes, which run other code than replicas do.
+	drawn, drawnAlone *cover
 }
 
 // leastTombstoneLifetime exceeds what an episode keeps a node away for.
@@ -54,7 +55,7 @@ func (m *Mix) newEpisodeSpace() *episodeSpace {
 	if !slices.ContainsFunc(s.all, func(c *candidate) bool { return c.Outage != "" }) {
 		return nil
 	}
-	s.drawn = newCover(s.all)
+	s.drawn, s.drawnAlone = newCover(s.all), newCover(s.all)
 	return s
 }
 
@@ -160,6 +161,19 @@ func (m *Mix) reaches(name string, victims episode.Victims) bool {
 	}
 	_, err := nemesis.Parse(newFault(name, string(victims)).String(), 0, m.families...)
 	return err == nil
+}
+
+// suitsOneNode reports whether the episode makes a cluster of one node start again, and needs no other node.
+func (c *candidate) suitsOneNode() bool {
+	switch {
+	case c.Victims != episode.Leader && c.Victims != episode.One:
+		return false
+	case c.second.On == family.OnLinks || c.second.MovesLeader:
+		return false
+	case c.Moment == episode.Election || c.Return == episode.Leads:
+		return false
+	}
+	return c.outage.Ends
 }
 
 // A variety says which steps a hunt's episodes may have besides their outages and second faults.
