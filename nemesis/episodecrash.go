@@ -70,6 +70,7 @@ func (d *director) crashAfter(ctx context.Context, crash pick, victim cluster.No
 	atStep, byTime := d.draw(crash, shape, d.stage.Cluster.Nodes()), d.draw(crash, shape, d.stage.Cluster.Nodes())
 	atStep.moment = history.Moment{Node: victim, Site: d.pointAfter(crash, step).String()}
 	atStep.scope, byTime.scope = scope{}, scope{}
+	d.give(cue.Poll, victim)
 	if d.seesNoSteps || d.stage.World.Supports(ctx, sites.Fault) != nil {
 		d.finish(ctx, absence)
 		d.rest(ctx, logDuration(d.random, time.Millisecond, d.usualFailover()/2)*time.Duration(step))

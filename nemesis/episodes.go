@@ -118,6 +118,9 @@ func (d *director) playAll(ctx context.Context) {
 			stop = err
 		}
 	}
+	if stop == nil { // The last victims are polled until they serve.
+		d.until(ctx, d.failoverLimit(), d.servesAgain)
+	}
 	d.give(cue.Over)
 }
 

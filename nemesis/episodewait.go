@@ -50,13 +50,16 @@ func (d *director) failoverLimit() time.Duration {
 	return max(slack*d.failover, usualFailover*slack)
 }
 
-// awaitService reports whether, since the last fault, an update is acknowledged and each node serves that did at first.
+// awaitService reports whether the system serves again in time.
 func (d *director) awaitService(ctx context.Context) bool {
-	return d.until(ctx, serviceLimit, func(time.Duration) bool {
-		calm := time.Since(d.calm)
-		isSilent := func(node cluster.Node) bool { return !d.stage.Serves(node, calm) }
-		return d.othersUpdated(nil, calm) && !slices.ContainsFunc(d.present(d.serving), isSilent)
-	})
+	return d.until(ctx, serviceLimit, d.servesAgain)
+}
+
+// servesAgain reports whether, since the last fault, an update is acknowledged and each node serves that did at first.
+func (d *director) servesAgain(time.Duration) bool {
+	calm := time.Since(d.calm)
+	isSilent := func(node cluster.Node) bool { return !d.stage.Serves(node, calm) }
+	return d.othersUpdated(nil, calm) && !slices.ContainsFunc(d.present(d.serving), isSilent)
 }
 
 // awaitUpdate reports whether a node that is not away acknowledges a new update. If the leader is away, the time that
