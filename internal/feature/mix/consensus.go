@@ -74,12 +74,12 @@ func (s *schedule) leaderChurn() {
 	s.words.add(cut.waiting(wait, line))
 }
 
-// asynchronousLinks holds back each direction of each link by itself, for about an election timeout. That is the
+// stallingLinks keeps holding back each direction of each link by itself, for about an election timeout. That is the
 // network which consensus protocols assume: a message may arrive after any that was sent on another link.
-func (s *schedule) asynchronousLinks() {
-	s.prefer = preference{fewestNodes: true, leastRate: steadyRate, leastDuration: manyElections}
+func (s *schedule) stallingLinks() {
+	s.prefer = preference{fewestNodes: true, leastRate: steadyRate, leastDuration: manyElections, timeout: patientTimeout}
 	hold := s.oneOf(partition("link-one-way").in(silent))
-	s.repeat(hold, timing{length: span{350 * ms, 700 * ms}, gap: span{140 * ms, 280 * ms}})
+	s.repeat(hold, timing{length: span{350 * ms, 700 * ms}, gap: span{70 * ms, 250 * ms}})
 }
 
 // heldMessages causes elections, and lets single messages of one arrive during a later one. A cut link keeps a node

@@ -41,7 +41,7 @@ var (
 		{weight: 4, value: pattern{"contested elections", outages, (*schedule).contestedElections}},
 		{weight: 5, value: pattern{"elections after restarts", outages, (*schedule).electionsAfterRestarts}},
 		{weight: 15, value: pattern{"leader churn", outages, (*schedule).leaderChurn}},
-		{weight: 9, value: pattern{"asynchronous links", outages, (*schedule).asynchronousLinks}},
+		{weight: 20, value: pattern{"stalling links", outages, (*schedule).stallingLinks}},
 		{weight: 5, value: pattern{"held messages", holds, (*schedule).heldMessages}},
 		{weight: 9, value: pattern{"broken connections", outages, (*schedule).brokenConnections}},
 		{weight: 100, value: pattern{"named steps", namedSteps, (*schedule).interruptedSteps}},

@@ -11,7 +11,7 @@ var (
 	replicaPatterns = slices.Concat(localPatterns, []option[pattern]{
 		{weight: 16, value: pattern{"conflicts", outages, (*schedule).conflicts}},
 		{weight: 14, value: pattern{"interrupted repairs", outages, (*schedule).interruptedRepairs}},
-		{weight: 4, value: pattern{"asynchronous links", outages, (*schedule).asynchronousLinks}},
+		{weight: 4, value: pattern{"stalling links", outages, (*schedule).stallingLinks}},
 		{weight: 5, value: pattern{"broken connections", outages, (*schedule).brokenConnections}},
 		{weight: 50, value: pattern{"named steps", namedSteps, (*schedule).interruptedSteps}},
 		{weight: 12, value: pattern{"interrupted changes", members, (*schedule).interruptedChanges}},
