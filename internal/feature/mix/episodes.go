@@ -127,6 +127,7 @@ func (m *Mix) planEpisodes(d *draw, p *plan, possible []*candidate) {
 	if !m.virtual {
 		return
 	}
+	m.drawValueSizeOfEpisodes(d, &p.Trial)
 	p.SyncTime = cmp.Or(p.SyncTime, deal(d, "sync time of episodes", episodeSyncTimes))
 	if latency := latency("all"); either(d.random) && m.faults.contains(p.Nodes, latency) && m.allows(d, latency) {
 		latency.Delay = span{ms, 8 * ms}.choose(d.random) // enough for a fault to come between two steps of a protocol

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -161,6 +162,15 @@ func TestASingleNodeSoonHasEpisodes(t *testing.T) {
 	alone := xslices.Filter(drawAll(t, c, 12, 1, nil), func(trial spec.Trial) bool { return trial.Nodes == 1 && len(episodesOf(trial)) > 0 })
 	wantPossible(t, c, alone)
 	wantDrawn(t, alone, []string{"episode:leader:powerloss"}, []string{"partition", "latency", "follower", "moment=election", "return=lead"})
+}
+
+func TestSomeEpisodesHaveLargeValues(t *testing.T) {
+	c := packageConfig()
+	c.Fixed.Workload = "register"
+	c.Run = func(spec.Trial) (checker.Result, error) { return checker.Result{AsClaimed: checker.AsClaimed}, nil }
+	trials := xslices.Filter(drawAll(t, c, 12, 1, nil), func(trial spec.Trial) bool { return len(episodesOf(trial)) > 0 })
+	wantDrawn(t, trials[:1], nil, []string{"--value-size"})
+	wantDrawn(t, trials, []string{"--value-size 8192"}, nil)
 }
 
 func TestEpisodesHaveTheMostExtremeSettings(t *testing.T) {

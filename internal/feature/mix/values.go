@@ -126,12 +126,31 @@ func (m *Mix) failsWithIntegers(t spec.Trial, result checker.Result) bool {
 	return true
 }
 
+// mayChooseValueSize reports whether a trial's values can have a size of the seed's choice.
+func (m *Mix) mayChooseValueSize(t spec.Trial) bool {
+	switch {
+	case m.values == nil || t.Age > 0 || t.ValueSize > 0:
+		return false
+	case placeOf(t.Workload).ReadsEverything || t.Rate <= 0: // The volume would have no bound.
+		return false
+	}
+	return m.values.sendable[t.Workload]
+}
+
+// drawValueSizeOfEpisodes may give a trial of episodes values with which a snapshot needs several buffers or messages.
+func (m *Mix) drawValueSizeOfEpisodes(d *draw, t *spec.Trial) {
+	const size = 8 << 10 // At episodeRate, that comes to about mostValueBytes.
+	if !m.mayChooseValueSize(*t) || t.Rate > episodeRate {
+		return
+	}
+	if deal(d, "large values in episodes", aQuarterOfSeeds) && m.stores(t.Workload, size) {
+		t.ValueSize = size
+	}
+}
+
 // drawValueSize may give a trial a value size. It lowers the rate to make room for it, unless that is fixed.
 func (m *Mix) drawValueSize(d *draw, t *spec.Trial) {
-	switch {
-	case m.values == nil || t.Age > 0 || t.ValueSize > 0: // The size is not the seed's to choose.
-		return
-	case placeOf(t.Workload).ReadsEverything || t.Rate <= 0: // The volume would have no bound.
+	if !m.mayChooseValueSize(*t) {
 		return
 	}
 	size := deal(d, "value size", valueSizes)
