@@ -9,7 +9,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 const (
@@ -71,7 +70,7 @@ func (d *director) crashAfter(ctx context.Context, crash pick, victim cluster.No
 	atStep.moment = history.Moment{Node: victim, Site: d.pointAfter(crash, step).String()}
 	atStep.scope, byTime.scope = scope{}, scope{}
 	d.give(cue.Poll, victim)
-	if d.seesNoSteps || d.stage.World.Supports(ctx, sites.Fault) != nil {
+	if d.seesNoSteps || !stopsAtSites(d.stage.Cluster) {
 		d.finish(ctx, absence)
 		d.rest(ctx, logDuration(d.random, time.Millisecond, d.usualFailover()/2)*time.Duration(step))
 	} else {

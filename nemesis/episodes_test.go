@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // servingStage returns a stage on which every running node serves and accepts updates, as long as works returns true.
@@ -96,7 +95,6 @@ func TestANodeThatNeverLeadsIsNamed(t *testing.T) {
 func TestAVictimIsCrashedWhileItCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(3)
-		f.lacks = map[cluster.Fault]error{sites.Fault: sites.ErrUnsupported}
 		wantHealed(t, f, parse(t, "episode:leader:pause:return=kill", 0).Play(t.Context(), servingStage(f, 5*time.Minute, always)))
 		restart := []string{"inject partition n1", "heal kill n1", "heal partition n1", "inject kill n1"}
 		want := slices.Concat(

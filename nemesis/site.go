@@ -58,6 +58,19 @@ func countVisits(c cluster.Cluster) (stop func()) {
 	return func() { breaker.CountVisits(false) }
 }
 
+// stopsAtSites reports whether a cluster takes breakpoints. A simulated one does so only if it runs Go packages.
+func stopsAtSites(c cluster.Cluster) bool {
+	breaker, ok := cluster.As[sites.Breaker](c)
+	if !ok {
+		return false
+	}
+	cancel, err := breaker.Break(sites.Breakpoint{})
+	if err == nil {
+		cancel()
+	}
+	return err == nil
+}
+
 // scheduleBreakpoint plans to set a breakpoint when the next fault of a moment may begin, if that is a site trigger.
 func (p *player) scheduleBreakpoint(m history.Moment) {
 	i := slices.IndexFunc(p.waiting, func(f fault) bool { return f.moment == m })

@@ -55,6 +55,18 @@ func TestEpisodesMakeEachVictimLead(t *testing.T) {
 	}
 }
 
+func TestAVictimWithoutSitesIsCrashedByTheTime(t *testing.T) {
+	if ranPatched(t) {
+		return
+	}
+	run, result := nodetest.Run(t, episodeTrial(t, "paxos", "episode:one:partition:meanwhile=many:return=powerloss", 3, workloads.Register{}))
+	nodetest.WantAsClaimed(t, result)
+	crashes := xslices.Count(run.Events, func(e history.Event) bool { return e.Type == history.Inject && e.Family == "powerloss" })
+	if crashes != 5 {
+		t.Errorf("got %d crashes, want 5; the episode ended with %+v", crashes, cuesOf(run, cue.End))
+	}
+}
+
 func TestADivergedReplicaShowsOnlyWhenItLeads(t *testing.T) {
 	if ranPatched(t) {
 		return
