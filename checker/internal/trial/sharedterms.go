@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -15,14 +16,15 @@ import (
 
 // CheckSharedTerms checks the terms for which several nodes have logged their election. There is at most one warning.
 func CheckSharedTerms(run *history.Run) (violations []anomaly.Violation, warnings []string) {
+	const advice = " If those are elections of different shards, capture the shard in the pattern for elections, as in (?P<shard>\\w+)."
 	for _, e := range eventsOf(run, leadership.SharedTermEvent) {
 		if len(e.Nodes) < 2 {
 			continue
 		}
 		text := fmt.Sprintf("%s each logged that they were elected leader for %s.", plural.And(xslices.Distinct(e.Nodes)), e.Detail)
-		switch doubt := doubtOfSharedTerm(run, e.Nodes); {
+		switch doubt := cmp.Or(e.Reason, doubtOfSharedTerm(run, e.Nodes)); {
 		case doubt == "" && len(violations) < maxProbeViolations:
-			violations = append(violations, anomaly.Violation{Anomaly: anomaly.ElectionSafety, Time: e.Time, Sentence: text})
+			violations = append(violations, anomaly.Violation{Anomaly: anomaly.ElectionSafety, Time: e.Time, Sentence: text + advice})
 		case doubt != "" && warnings == nil:
 			warnings = []string{text + " That does not fail the run, because " + doubt + "."}
 		}

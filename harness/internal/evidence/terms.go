@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -61,9 +62,28 @@ func parseElection(elected *regexp.Regexp, line []byte) (e election, ok bool) {
 }
 
 func wordingOf(line []byte) string {
-	separates := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
-	hasDigit := func(word string) bool { return strings.ContainsFunc(word, unicode.IsDigit) }
-	return strings.Join(slices.DeleteFunc(strings.FieldsFunc(string(line), separates), hasDigit), " ")
+	return strings.Join(slices.DeleteFunc(wordsOf(string(line)), hasDigit), " ")
+}
+
+func wordsOf(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+}
+
+func hasDigit(word string) bool { return strings.ContainsFunc(word, unicode.IsDigit) }
+
+// incidental matches what differs between the lines of any two nodes: dates, times, durations and IP addresses.
+var incidental = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\d+(\.\d+){3}(:\d+)?|\d+[-/]\d+[-/]\d+T?|\d+:\d\d(:\d\d)?([.,]\d+)?(Z|[+-]\d\d:?\d\d)?|` +
+		`\d+(\.\d+)?[nµum]?s\b|\d+\.\d+`)
+})
+
+// detailOf returns the words of a node's line that have digits, apart from the term, its own name and what is incidental.
+func (e election) detailOf(line []byte, node cluster.Node) string {
+	words := xslices.Filter(wordsOf(incidental().ReplaceAllString(string(line), " ")), func(word string) bool {
+		number, _ := strconv.ParseUint(word, 0, 64) // Any other word is 0, which is no term.
+		return hasDigit(word) && word != node && number != e.term
+	})
+	return strings.Join(words, " ")
 }
 
 // FindSharedTerms records the terms for which several nodes of one group have logged their election.
@@ -117,6 +137,7 @@ func byProbedGroup(nodes []cluster.Node, samples []history.Sample) (groups [][]c
 // It names a node once for each line.
 func sharedTerms(logs logwatch.Dir, elected *regexp.Regexp, nodes []cluster.Node) (events []history.Event) {
 	winners := map[election][]cluster.Node{}
+	details := map[election][]string{}
 	var order []election
 	for _, node := range nodes {
 		_ = logs.Scan(node, func(line []byte) { // SearchLogs reports a log that cannot be read.
@@ -128,12 +149,18 @@ func sharedTerms(logs logwatch.Dir, elected *regexp.Regexp, nodes []cluster.Node
 				order = append(order, e)
 			}
 			winners[e] = append(winners[e], node)
+			details[e] = append(details[e], e.detailOf(line, node))
 		})
 	}
 	for _, e := range order {
-		if len(xslices.Distinct(winners[e])) > 1 {
-			events = append(events, history.Event{Type: leadership.SharedTermEvent, Nodes: winners[e], Detail: e.String()})
+		if len(xslices.Distinct(winners[e])) < 2 {
+			continue
 		}
+		event := history.Event{Type: leadership.SharedTermEvent, Nodes: winners[e], Detail: e.String()}
+		if len(xslices.Distinct(details[e])) > 1 {
+			event.Reason = "their lines differ in a number, which may be that of a shard"
+		}
+		events = append(events, event)
 	}
 	return events
 }
