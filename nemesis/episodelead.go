@@ -101,6 +101,9 @@ func (d *director) readReplicas(ctx context.Context) {
 }
 
 func (d *director) readReplica(ctx context.Context, node cluster.Node) (read bool) {
+	if d.validateElections() != nil { // It may lead without one.
+		return d.stage.Leader != nil && d.awaitService(ctx) && d.readIfLeading(ctx, node, "")
+	}
 	for range promotionTries {
 		leader, err := d.awaitServingLeader(ctx)
 		if err != nil {

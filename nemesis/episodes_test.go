@@ -92,6 +92,17 @@ func TestANodeThatNeverLeadsIsNamed(t *testing.T) {
 	})
 }
 
+func TestAFixedPrimaryIsRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake(3)
+		stage := servingStage(f, 5*time.Minute, func() bool { return f.State("n1") == cluster.Running })
+		wantHealed(t, f, parse(t, "episode:leader:kill:return=lead", 0).Play(t.Context(), stage))
+		if read := xslices.Find(f.events, func(e history.Event) bool { return cue.Of(e) == cue.Read }).Nodes; !slices.Equal(read, []string{"n1"}) {
+			t.Errorf("read %v, want the primary", read)
+		}
+	})
+}
+
 func TestAVictimIsCrashedWhileItCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(3)

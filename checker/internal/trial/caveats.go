@@ -47,6 +47,9 @@ func uninjectedFamilies(run *history.Run) counts.Caveats {
 	}
 	skipped := xslices.Filter(attempted, func(family string) bool { return !injected[family] })
 	caveats := counts.Caveats(xslices.Map(skipped, counts.Skipped))
+	if allEpisodesPlayed(run) { // They cut links only if they need to.
+		return caveats
+	}
 	requested := requestedFamilies(run.Manifest)
 	for _, family := range history.Families {
 		if _, found := requested[family.Name]; found && !stopped && !injected[family.Name] && !slices.Contains(attempted, family.Name) {

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
@@ -74,7 +76,21 @@ func withoutFailover(run *history.Run, changes []statistics.LeaderChange) []*rem
 			f.failedOver = true
 		}
 	}
+	if hasEpisodes(run) { // Their timing follows the system, so a longer interval would not help.
+		for _, r := range all {
+			r.limit = cmp.Or(r.limit, "no episode saw another node take over")
+		}
+	}
 	return slices.DeleteFunc(all, func(r *removal) bool { return r.failedOver || r.longest == 0 })
+}
+
+func hasEpisodes(run *history.Run) bool {
+	return slices.ContainsFunc(run.Events, func(e history.Event) bool { return cue.Of(e) == cue.End })
+}
+
+// allEpisodesPlayed reports whether a run has episodes, and each has taken effect.
+func allEpisodesPlayed(run *history.Run) bool {
+	return hasEpisodes(run) && !slices.ContainsFunc(run.Events, func(e history.Event) bool { return cue.Of(e) == cue.End && e.Reason != "" })
 }
 
 // hasPeer reports whether another node could take over from a leader.
@@ -127,7 +143,7 @@ func failoverCaveats(run *history.Run, s statistics.Statistics) (caveats counts.
 	for _, r := range withoutFailover(run, s.LeaderChanges) {
 		switch {
 		case r.decisive(run):
-		case run.Manifest.Derived.Faults:
+		case run.Manifest.Derived.Faults || hasEpisodes(run):
 			caveats = append(caveats, counts.Caveat{Text: "some fault families removed the leader without causing a failover", Family: r.family})
 		default:
 			caveats = append(caveats, counts.Caveat{Text: "with the fixed timing, no fault on the leader lasted until a failover", Family: r.family})
