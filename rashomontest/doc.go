@@ -38,7 +38,7 @@
 // These flags of go test apply to every call in the package:
 //
 //	-rashomon.seed N          the first seed (default: a random one)
-//	-rashomon.seeds N         the number of trials of a hunt (default: 100 in the simulation, otherwise 3),
+//	-rashomon.seeds N         the number of trials of a hunt (default: 50 or 100 in the simulation, otherwise 3),
 //	                          of a scenario (default: 10 or 1), or of each compared system (default: 1)
 //	-rashomon.for DURATION    hunt or compare for this long instead; raise go test's -timeout to match
 //	-rashomon.keep-going      continue a hunt or comparison after the first failure

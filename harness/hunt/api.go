@@ -88,8 +88,8 @@ type CodeCoverage = hunting.CodeCoverage
 //	}
 //
 // Each seed varies what the trial leaves unset. Trial.Seed is the first seed, and the default world
-// is the simulation if the target can run there. By default Check runs 100 seeds in the simulation and shrinks each finding for
-// 10 s, or 3 seeds in real time without shrinking. A negative Options.Shrink turns shrinking off.
+// is the simulation if the target can run there. By default Check runs 100 seeds in the simulation, or 50 if they have episodes, and
+// shrinks each finding for 10 s. In real time, it runs 3 seeds without shrinking. A negative Options.Shrink turns shrinking off.
 // Runs are saved with their reports in rashomon-runs, or in t.ArtifactDir() with -artifacts.
 //
 // The flags -rashomon.seed, -rashomon.seeds, -rashomon.for, -rashomon.keep-going, -rashomon.repeat-every

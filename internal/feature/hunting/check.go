@@ -30,7 +30,9 @@ import (
 
 // The defaults of [Check] for [Options].
 const (
-	checkSeeds         = 100
+	checkSeeds = 100
+	// checkEpisodeSeeds replaces that in a hunt with episodes, whose seeds cost up to twice as much.
+	checkEpisodeSeeds  = 50
 	checkRealTimeSeeds = 3
 	checkShrink        = 10 * time.Second
 )
@@ -269,6 +271,7 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	s := newSearch(options, binary, mix.NewConfig(c.options.Catalog, fixed, c.trial, binary.Repeats))
 	s.config.KeepTrial, s.workload = true, resolved.Workload.Name()
 	s.relay = c.relay
+	s.choosesSeeds = c.options.Seeds == 0 && c.options.For == 0
 	if c.options.Progress == nil && !testing.Verbose() {
 		s.urgent = os.Stdout
 	}

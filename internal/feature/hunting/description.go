@@ -159,6 +159,9 @@ func (r Result) warnings() (all []warning) {
 	if r.noFailoverAdvice != "" && r.Conformance() != checker.NotAsClaimed {
 		all = append(all, warning{text: r.noFailoverAdvice})
 	}
+	if r.episodes != nil && r.episodes.sharedTerm != "" && r.Conformance() != checker.NotAsClaimed {
+		all = append(all, warning{text: r.episodes.sharedTerm})
+	}
 	for _, text := range r.tolerated {
 		all = append(all, warning{text: text})
 	}

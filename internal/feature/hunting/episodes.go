@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
 )
 
 // An episodeTally counts the combinations of choices that have taken effect in a hunt's episodes.
@@ -34,6 +35,8 @@ type episodeTally struct {
 	failures     map[episode.Choice]map[string]int
 	read, unread map[string]int // how often each victim has been made the leader and read, and how often that has failed
 	sawSnapshot  bool
+	// sharedTerm is the warning about the first trial in which several nodes have logged their election for one term.
+	sharedTerm string
 }
 
 func newEpisodeTally() *episodeTally {
@@ -46,9 +49,13 @@ func newEpisodeTally() *episodeTally {
 }
 
 // add counts the episodes of a run directory.
-func (t *episodeTally) add(dir string) {
+func (t *episodeTally) add(dir string, seed uint64) {
 	events, _ := eventfile.Read(filepath.Join(dir, history.NemesisFile)) // What cannot be read only lowers the counts.
 	for _, e := range events {
+		if e.Type == leadership.SharedTermEvent && t.sharedTerm == "" {
+			const format = "With seed %d, %s each logged that they were elected leader for %s. Repeat that seed to see why this did not fail it."
+			t.sharedTerm = fmt.Sprintf(format, seed, plural.And(xslices.Distinct(e.Nodes)), e.Detail)
+		}
 		switch cue.Of(e) {
 		case cue.End:
 			t.addEpisode(e)
@@ -127,7 +134,7 @@ func (t *episodeTally) headline() string {
 	covered := xslices.Count(slices.Collect(maps.Keys(t.pairs)), func(pair episode.Pair) bool { return possible[pair] })
 	text := fmt.Sprintf("%s took effect, with %d of %d possible pairs of choices", plural.Digits(t.played), covered, len(possible))
 	if read, unread := frequency.Total(t.read), frequency.Total(t.unread); read+unread > 0 {
-		text += fmt.Sprintf("; %d of %s then led and had their data read", read, plural.Count(read+unread, "victim"))
+		text += fmt.Sprintf("; %d of %s to make an affected node the leader and read its data succeeded", read, plural.Count(read+unread, "attempt"))
 	}
 	return text
 }
@@ -147,7 +154,11 @@ func (t *episodeTally) gaps() []string {
 	}
 	neverRead := xslices.Filter(slices.Sorted(maps.Keys(t.unread)), func(node string) bool { return t.read[node] == 0 })
 	if len(neverRead) > 0 {
-		gaps = append(gaps, "the data of "+plural.And(neverRead)+" after faults, because no episode could make that the leader")
+		pronoun := "it"
+		if len(neverRead) > 1 {
+			pronoun = "any of them"
+		}
+		gaps = append(gaps, "the data of "+plural.And(neverRead)+" after faults, because no episode could make "+pronoun+" the leader")
 	}
 	if len(t.read) > 0 && !t.sawSnapshot {
 		gaps = append(gaps, "perhaps snapshots, because no log mentions one; if they have a threshold, "+

@@ -38,6 +38,8 @@ type search struct {
 	profileDir string // where run writes the coverage profile; may be empty
 	mixed      bool   // whether run has drawn the trials
 	counts     bool   // whether examine counts the similar runs of a scenario
+	// choosesSeeds means that a test has left the number of seeds open.
+	choosesSeeds bool
 	// raceWorker returns the worker for real processes. It is nil if run must not start any to look for data races.
 	raceWorker func(context.Context) (pool.Binary, error)
 	// wantsRaces means that the user has asked for the race detector, so even a short simulated hunt looks for races.
@@ -73,6 +75,10 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	s.config.Workloads = xslices.Filter(s.config.Workloads, func(w harness.Workload) bool { return capability.CheckEngine(ctx, w, engine) == nil })
 	series := &trialloop.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
 	s.workers.Limit += series.Mix.Longest()
+	possibleEpisodes, ruledOut := series.Mix.Episodes()
+	if s.choosesSeeds && len(possibleEpisodes) > 0 {
+		s.options.Seeds = min(s.options.Seeds, checkEpisodeSeeds)
+	}
 	totals := s.newTally(s.firstSeed)
 	unused := series.Mix.Workloads()
 	err := s.runSeeds(ctx, series, totals, func(run trialloop.Run) (last bool) {
@@ -86,7 +92,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	}
 	result := totals.result()
 	result.Code, result.replaced = codeCoverage(&totals.code, s.profileDir), series.Mix.Replaced()
-	result.episodes.possible, result.episodes.ruledOut = series.Mix.Episodes()
+	result.episodes.possible, result.episodes.ruledOut = possibleEpisodes, ruledOut
 	result.accountFor(series.Mix.Requested())
 	result.listUnused(unused)
 	if series.Mix.IgnoresDeletes() {

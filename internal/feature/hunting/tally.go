@@ -112,7 +112,7 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 	}
 	t.Trials++
 	if manifest.Version >= fileversion.EpisodesTrial { // Other runs are not worth reading.
-		t.episodes.add(run.Dir)
+		t.episodes.add(run.Dir, run.Trial.Seed)
 	}
 	t.code.AddTrial(filepath.Join(run.Dir, history.LogsDir))
 	violations := run.Result.Foremost(manifest.Claim)

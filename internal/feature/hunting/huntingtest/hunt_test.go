@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/paxos"
 	"github.com/rashomon-io/rashomon/targets/raft"
 )
@@ -54,6 +55,18 @@ func TestRunPassesACorrectSystem(t *testing.T) {
 	result, err := hunting.Run(t.Context(), small("paxos"), hunting.Options{Catalog: catalog, Dir: t.TempDir(), Seeds: 2})
 	if err != nil || result.Conformance() != checker.AsClaimed || result.Trials != 2 {
 		t.Errorf("%v\n%s", err, result.Summary())
+	}
+}
+
+func TestADefaultCheckWithEpisodesHasFewerSeeds(t *testing.T) {
+	testtier.Nightly(t, "runs two default hunts")
+	trial := harness.Trial{Target: paxos.Target(paxos.Options{}), Seed: 1}
+	if result := hunting.Check(t, hunting.HuntTrial, trial, hunting.Options{Dir: t.TempDir()}); result.Trials != 50 {
+		t.Errorf("a hunt with episodes ran %d trials, want 50", result.Trials)
+	}
+	trial.Duration, trial.Rate = 2*time.Second, 30
+	if result := hunting.Check(t, hunting.HuntTrial, trial, hunting.Options{Dir: t.TempDir()}); result.Trials != 100 {
+		t.Errorf("a hunt with a fixed duration ran %d trials, want 100", result.Trials)
 	}
 }
 
