@@ -50,7 +50,6 @@ func kill(shape string) fault       { return newFault(family.Kill.Name, shape) }
 func pause(shape string) fault      { return newFault(family.Pause.Name, shape) }
 func latency(shape string) fault    { return newFault(family.Latency.Name, shape) }
 func loss(shape string) fault       { return newFault(family.Loss.Name, shape) }
-func slow(shape string) fault       { return newFault(family.Slow.Name, shape) }
 func clock(shape string) fault      { return newFault(family.Clock.Name, shape) }
 func powerLoss(shape string) fault  { return newFault(family.PowerLoss.Name, shape) }
 func eio(shape string) fault        { return newFault(family.EIO.Name, shape) }
