@@ -170,7 +170,7 @@ func TestSomeEpisodesHaveLargeValues(t *testing.T) {
 	c.Run = func(spec.Trial) (checker.Result, error) { return checker.Result{AsClaimed: checker.AsClaimed}, nil }
 	trials := xslices.Filter(drawAll(t, c, 12, 1, nil), func(trial spec.Trial) bool { return len(episodesOf(trial)) > 0 })
 	wantDrawn(t, trials[:1], nil, []string{"--value-size"})
-	wantDrawn(t, trials, []string{"--value-size 8192"}, nil)
+	wantDrawn(t, trials, []string{"--value-size 8192", "--value-size 32768"}, nil)
 }
 
 func TestEpisodesHaveTheMostExtremeSettings(t *testing.T) {

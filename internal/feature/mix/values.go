@@ -137,27 +137,31 @@ func (m *Mix) mayChooseValueSize(t spec.Trial) bool {
 	return m.values.sendable[t.Workload]
 }
 
-// drawValueSizeOfEpisodes may give a trial of episodes values with which a snapshot needs several buffers or messages.
+// episodeValueSizes make a snapshot, or even a single record, need several buffers or messages.
+var episodeValueSizes = []option[int]{{value: 0, weight: 6}, {value: 8 << 10, weight: 1}, {value: agedValueSize, weight: 1}}
+
+// drawValueSizeOfEpisodes is like drawValueSize for a trial of episodes, whose length is not known beforehand.
 func (m *Mix) drawValueSizeOfEpisodes(d *draw, t *spec.Trial) {
-	const size = 8 << 10 // At episodeRate, that comes to about mostValueBytes.
-	if !m.mayChooseValueSize(*t) || t.Rate > episodeRate {
-		return
-	}
-	if deal(d, "large values in episodes", aQuarterOfSeeds) && m.stores(t.Workload, size) {
-		t.ValueSize = size
+	const fullLoad = 5 * time.Second // about how long such a trial sends at its rate
+	if m.mayChooseValueSize(*t) {
+		m.applyValueSize(t, deal(d, "value size of episodes", episodeValueSizes), fullLoad)
 	}
 }
 
-// drawValueSize may give a trial a value size. It lowers the rate to make room for it, unless that is fixed.
+// drawValueSize may give a trial a value size.
 func (m *Mix) drawValueSize(d *draw, t *spec.Trial) {
-	if !m.mayChooseValueSize(*t) {
-		return
+	if m.mayChooseValueSize(*t) {
+		m.applyValueSize(t, deal(d, "value size", valueSizes), t.Duration)
 	}
-	size := deal(d, "value size", valueSizes)
+}
+
+// applyValueSize gives a trial a value size, if the system can store that. It lowers the rate of a load of the given length to
+// make room for it, unless that is fixed.
+func (m *Mix) applyValueSize(t *spec.Trial, size int, length time.Duration) {
 	if size == 0 {
 		return
 	}
-	mostRate := math.Ceil(mostValueBytes / float64(size) / t.Duration.Seconds())
+	mostRate := math.Ceil(mostValueBytes / float64(size) / length.Seconds())
 	if m.fixed.Rate <= mostRate && m.stores(t.Workload, size) {
 		t.ValueSize = size
 		t.Rate = min(t.Rate, mostRate)
