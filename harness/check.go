@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/execution/gotest"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
 )
@@ -78,11 +79,11 @@ func Check(t testing.TB, trial Trial) checker.Result {
 	}
 	brief := summary.Of(run, result)
 	path := brief.Path
-	if trial.replay.dir != "" && err == nil && result.AsClaimed == checker.AsClaimed {
-		brief = checkFix(t, trial, args, brief)
+	if trial.replay.dir != "" && err == nil && brief.Verdict != summary.Inconclusive {
+		brief = checkFix(t, trial, args, brief, fixcheck.OutcomeIn(plan.Dir, result, "", nil))
 	}
 	switch {
-	case result.AsClaimed == checker.NotAsClaimed && ours && summary.Finished(run):
+	case result.AsClaimed == checker.NotAsClaimed && ours && summary.Finished(run) && brief.Path == path:
 		brief.Next = summary.Row{Label: "next", Text: shellwords.Join([]string{"rashomon", "shrink", plan.Dir})}
 	case result.AsClaimed == checker.AsClaimed && ours && err == nil && !gotest.Artifacts():
 		gotest.RemoveRun(t, plan.Dir)

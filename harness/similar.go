@@ -88,9 +88,9 @@ func serve(t testing.TB, trial Trial, args caller.Args, assigned *caller.Assignm
 	return earlier
 }
 
-// checkFix follows a replay that has passed. It runs similar runs in this process, and returns the summary
-// that replaces the replay's.
-func checkFix(t testing.TB, replay Trial, args caller.Args, brief summary.Summary) summary.Summary {
+// checkFix follows a replay that has passed, or has failed in another way than its run. It runs similar runs in this
+// process, and returns the summary that replaces the replay's.
+func checkFix(t testing.TB, replay Trial, args caller.Args, brief summary.Summary, replayed fixcheck.Outcome) summary.Summary {
 	t.Helper()
 	dir := replay.replay.dir
 	before, err := fixcheck.Read(dir)
@@ -100,6 +100,14 @@ func checkFix(t testing.TB, replay Trial, args caller.Args, brief summary.Summar
 	}
 	if err != nil {
 		t.Fatal(oneline.Lines(err.Error()))
+	}
+	original := fixcheck.OriginalIn(dir, before.Only)
+	var failed []fixcheck.Outcome
+	if brief.Verdict == summary.Fail {
+		if !original.DiffersFrom(replayed) {
+			return brief
+		}
+		failed = append(failed, replayed)
 	}
 	m, _ := history.ReadManifest(dir) // a list of faults has none
 	if !before.Counted() {
@@ -119,8 +127,7 @@ func checkFix(t testing.TB, replay Trial, args caller.Args, brief summary.Summar
 			return fixcheck.Outcome{Err: err, Release: func(bool) {}}
 		}
 		run, result, err := resolveAndRun(t.Context(), trial, args)
-		manifest, _ := history.ReadManifest(trial.Dir) // without one, there is no violation either
-		outcome := fixcheck.OutcomeOf(result, manifest, before.Only, err)
+		outcome := fixcheck.OutcomeIn(trial.Dir, result, before.Only, err)
 		outcome.Release = func(keep bool) {
 			if keep {
 				brief = summary.Of(run, result)
@@ -134,7 +141,7 @@ func checkFix(t testing.TB, replay Trial, args caller.Args, brief summary.Summar
 	control := fixcheck.Control(settings.Of(settings.InTrial(&replay)))
 	control.Warmup, control.Recovery = 0, 0 // A shrunk run has hardly any.
 	runner := fixcheck.Runner{
-		Virtual: m.Virtual, Shrunk: m.Replayed,
+		Virtual: m.Virtual, Shrunk: m.Replayed, Original: original,
 		Run: func(redrawn bool, seed uint64) fixcheck.Outcome {
 			if redrawn {
 				return try(origin, seed)
@@ -153,7 +160,7 @@ func checkFix(t testing.TB, replay Trial, args caller.Args, brief summary.Summar
 		ctx, cancel = context.WithDeadline(ctx, args.Deadline)
 		defer cancel()
 	}
-	check := runner.Check(ctx, before, before.Best().TestRuns(), history.Never)
+	check := runner.Check(ctx, before, before.Best().TestRuns(), history.Never, failed...)
 	brief.Conclude(check, "the replay has passed", dir)
 	return brief
 }

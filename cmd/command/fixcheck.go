@@ -3,6 +3,7 @@ package command
 import (
 	"errors"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -47,35 +48,54 @@ func (c Command) openReplayed(command *cobra.Command, described spec.Trial) (run
 	return run, failedrun.CanConfirm(described), nil
 }
 
-// failingNeighbourDir, in the directory of a replay, has the first similar run that has failed.
+// failingNeighbourDir, in the directory of a replay, has the failing run that the check of a fix shows.
 const failingNeighbourDir = "similar"
 
-// checkFix follows a replay in which the violation has not recurred. It returns the check, and the first similar run that
-// has failed with a verdict, if any.
-func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial harness.Trial, replayed *failedrun.Run, limit time.Duration) (check fixcheck.Check, failing []reports.Entry, err error) {
+// failuresOf returns the outcome of a replay if that has failed.
+func failuresOf(replay reports.Entry) []fixcheck.Outcome {
+	if replay.Result.AsClaimed != checker.NotAsClaimed {
+		return nil
+	}
+	return []fixcheck.Outcome{fixcheck.OutcomeIn(replay.Run.Dir, replay.Result, "", nil)}
+}
+
+// mayBeFixed reports whether a replay lacks the violation of the recorded run, though it may have another.
+func mayBeFixed(recorded *failedrun.Run, replay reports.Entry) bool {
+	if failed := failuresOf(replay); failed != nil {
+		return recorded.FailsOtherwise(failed...)
+	}
+	return replay.Result.Verdict != checker.Unknown && replay.Result.NotRecurred(replay.Run.Manifest) != ""
+}
+
+// checkFix follows a replay in which the violation has not recurred. It returns the check, and the failing run that it
+// shows, if that has a verdict and is not the replay.
+func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial harness.Trial, replayed *failedrun.Run, limit time.Duration, failed []fixcheck.Outcome) (check fixcheck.Check, failing []reports.Entry, err error) {
 	defer replayed.Close()
 	if err := replayed.BuildFor(trial); err != nil {
 		return check, nil, err
 	}
-	var again spec.Trial
+	var again *spec.Trial
+	kept := filepath.Join(trial.Dir, failingNeighbourDir)
 	check, unconfirmed := replayed.Confirm(described, fixcheck.MaxRuns, limit, func(similar spec.Trial, outcome pool.Outcome) {
-		again = similar
+		again, failing = &similar, nil
 		var run *history.Run
-		err = outcome.Keep(filepath.Join(trial.Dir, failingNeighbourDir))
+		if err = os.RemoveAll(kept); err == nil {
+			err = outcome.Keep(kept)
+		}
 		if err != nil || outcome.Result.Verdict == "" {
 			return
 		}
 		if run, err = history.ReadRun(outcome.Dir); err == nil {
 			failing, err = []reports.Entry{{Run: run, Result: outcome.Result}}, reports.Write(outcome.Dir)
 		}
-	})
+	}, failed...)
 	if len(failing) > 0 {
 		similar := trial
 		similar.Dir = failing[0].Run.Dir
 		c.traceFailure(command, similar, failing[0].Result, 0) // The check has already replayed many such runs.
 	}
-	if check.Failure != "" {
-		oneline.Fprintf(details(command), "\nstill fails    %s\nits run        %s\n", again.Command(c.Name), filepath.Join(trial.Dir, failingNeighbourDir))
+	if again != nil {
+		oneline.Fprintf(details(command), "\nstill fails    %s\nits run        %s\n", again.Command(c.Name), kept)
 	}
 	return check, failing, errors.Join(unconfirmed, err)
 }
@@ -83,9 +103,12 @@ func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial ha
 // concludeFixCheck returns how a command ends after a check of the run in the directory recorded.
 func (c Command) concludeFixCheck(command *cobra.Command, check fixcheck.Check, recorded string, replay reports.Entry, failing []reports.Entry) error {
 	brief := summary.Of(replay.Run, replay.Result)
-	if len(failing) > 0 {
+	switch {
+	case len(failing) > 0:
 		brief = c.summarizeRun(failing[0].Run, failing[0].Result)
-	} else if check.Failure != "" { // A node's panic has left no result.
+	case check.ShowsReplay():
+		brief = c.summarizeRun(replay.Run, replay.Result)
+	case check.Failure != "": // A node's panic has left no result.
 		brief = summary.Summary{Path: summary.PathOf(filepath.Join(replay.Run.Dir, failingNeighbourDir))}
 	}
 	brief.Conclude(check, "the recorded violation did not recur", "")

@@ -283,7 +283,7 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			case given && confirmFor > 0 && !unchanged:
 				return errors.New("--confirm-for needs the unchanged --replay of a run")
 			}
-			checked := described
+			checked, recorded := described, replayed
 			if unchanged {
 				replayed, checked = replayed.WithCounts(described)
 			}
@@ -320,10 +320,10 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			}
 			out.document, out.report = result, filepath.Join(trial.Dir, history.ReportFile)
 			replay := reports.Entry{Run: run, Result: result}
-			if err != nil || !confirms || result.AsClaimed == checker.NotAsClaimed || result.Verdict == checker.Unknown || result.NotRecurred(run.Manifest) == "" {
+			if err != nil || !confirms || !mayBeFixed(recorded, replay) {
 				return flags.ci.conclude(command, err, replay)
 			}
-			check, failing, err := c.checkFix(command, checked, trial, replayed, confirmFor)
+			check, failing, err := c.checkFix(command, checked, trial, replayed, confirmFor, failuresOf(replay))
 			if err = errors.Join(err, flags.ci.tell(command, append(failing, replay))); err != nil {
 				return failureError{err}
 			}

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
@@ -51,6 +53,28 @@ func OutcomeOf(result checker.Result, m history.Manifest, only anomaly.Name, err
 	return o
 }
 
+// OutcomeIn is like [OutcomeOf] for the run in a directory, whose violations can then be compared with an [Original].
+func OutcomeIn(dir string, result checker.Result, only anomaly.Name, err error) Outcome {
+	run := readEvents(dir)
+	o := OutcomeOf(result, run.Manifest, only, err)
+	o.run = run
+	if only == "" {
+		o.unexpected = result.Unexpected(run.Manifest.Claim)
+	}
+	return o
+}
+
+// relevant returns the Failures without those that the claim accepts, unless there are no others.
+func (o Outcome) relevant() []anomaly.Violation {
+	unexpected := xslices.Filter(o.Failures, func(v anomaly.Violation) bool {
+		return v.Known == "" && slices.Contains(o.unexpected, v.Title())
+	})
+	if len(unexpected) == 0 {
+		return o.Failures
+	}
+	return unexpected
+}
+
 // control finds out whether the system works at all, after similar runs that passed with little evidence. Those
 // cannot show it: a fix may rightly refuse the only write of a shrunk run, but so does a server that refuses everything.
 func (r Runner) control(ctx context.Context, check *Check, seed uint64) {
@@ -59,15 +83,14 @@ func (r Runner) control(ctx context.Context, check *Check, seed uint64) {
 		return
 	}
 	o := r.Control(max(seed, 1))
-	failed := len(o.Failures) > 0
+	keep := false
 	switch {
-	case failed:
-		check.Now.Add(true)
-		check.Failure = o.Failures[0].Anomaly
+	case len(o.Failures) > 0:
+		keep = check.add(&check.Now, o, "a run without faults")
 	case o.Err != nil:
 		check.Idle = o.Err.Error()
 	default:
 		check.Idle = strings.TrimSuffix(o.Thin, ".")
 	}
-	o.Release(failed)
+	o.Release(keep)
 }

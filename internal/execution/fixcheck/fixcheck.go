@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
 // File is the name of the [Record] in a run directory or a saved failure.
@@ -34,6 +35,9 @@ const (
 	// bug that leastFailures of them showed.
 	testRunsFactor = 8
 	leastFailures  = 4
+	// leastDiffering is the number of violations that must share a difference from the original, before that is no
+	// longer taken for chance.
+	leastDiffering = 8
 )
 
 // A Record says how often similar runs failed while the bug was there.
@@ -167,7 +171,7 @@ func (t Tally) TestRuns() int { return min(testRunsFactor*t.Runs, MaxRuns) }
 // A Check compares similar runs before and after a change.
 type Check struct {
 	Before, Now Tally
-	// Failure is the anomaly of the first run that has failed, if any.
+	// Failure is the anomaly of the first run that has failed, if any. A run that may have the original failure takes precedence.
 	Failure anomaly.Name
 	// Undecided counts the runs without a verdict, and Err is the first error of one.
 	Undecided int
@@ -184,7 +188,49 @@ type Check struct {
 	// Held has the names of the promises that held in at least one run.
 	Held []string
 
-	planned int // the number of passes after which the check can end
+	// ReplayFailed means that the replay has failed too, but in another way than the original.
+	ReplayFailed bool
+
+	planned  int // the number of passes after which the check can end
+	original Original
+	failed   string // names the run that has the Failure
+	// difference is what all violations share that the original lacks. It is not updated once there is none.
+	difference  difference
+	sameAnomaly bool // whether any violation has the original's anomaly
+	masked      int  // the runs in Now that failed, and could not have shown the original failure
+}
+
+// recurred reports whether a run has failed, and nothing shows that it is another finding.
+func (c Check) recurred() bool { return c.Failure != "" && !c.difference.exists() }
+
+// Differs reports whether runs have failed, but all of them in a way that differs from the original failure.
+func (c Check) Differs() bool { return c.Failure != "" && c.difference.exists() }
+
+// ShowsReplay reports whether the Failure is that of the replay, so that the check has kept no run.
+func (c Check) ShowsReplay() bool { return c.failed == replayRun }
+
+// originalIsGone reports whether the failures differ, and enough similar runs lacked the original one to confirm its fix.
+func (c Check) originalIsGone() bool {
+	tested := c.Now.Runs - c.masked
+	return c.Differs() && c.Undecided < tested && c.Before.ConfirmedBy(tested)
+}
+
+// Evidence says why the failures may be another finding, or returns "".
+func (c Check) Evidence() string {
+	if !c.Differs() {
+		return ""
+	}
+	absent := "no similar run could have shown the recorded one"
+	if tested := c.Now.Runs - c.masked; tested > 0 {
+		absent = "the recorded one was not seen in " + plural.Count(tested, "similar run")
+	}
+	if !c.Uncounted {
+		absent += fmt.Sprintf(" (%s failed before)", c.Before)
+	}
+	if !c.originalIsGone() {
+		return fmt.Sprintf("%s; %s, which does not confirm the fix", c.difference, absent)
+	}
+	return fmt.Sprintf("%s; %s, so this is another bug, or a case that the fix misses", c.difference, absent)
 }
 
 // Passed reports whether the fix is confirmed or, without counts, whether all runs have passed.
@@ -236,14 +282,20 @@ func (c Check) Confirmed() bool {
 func (c Check) String() string {
 	counts := c.counts()
 	switch {
-	case c.Wider.Origin.Failed > 0:
-		return fmt.Sprintf("it is not fixed (%s): the run before shrinking, or one like it, still fails, although %s", c.Failure, counts)
-	case c.Wider.Hunt.Failed > 0:
+	case c.originalIsGone() && c.difference.violations >= leastDiffering:
+		return fmt.Sprintf("the fix seems to work, but %s fails with another finding (%s)", c.failed, c.Failure)
+	case c.Differs():
+		return fmt.Sprintf("the fix may work, but %s fails with what may be another finding (%s)", c.failed, c.Failure)
+	case c.failed == originRun && c.Now.Failed == 0:
+		return fmt.Sprintf("%s (%s): %s still fails, although %s", c.notFixed(), c.Failure, originRun, counts)
+	case c.failed == originRun, c.failed == replayRun:
+		return fmt.Sprintf("%s (%s): %s still fails", c.notFixed(), c.Failure, c.failed)
+	case c.failed == huntRun:
 		return fmt.Sprintf("the fix is incomplete, or there is another bug (%s): a short hunt fails, although %s", c.Failure, counts)
 	case c.Failure != "" && c.Before.chanceOfAtMost(c.Now) < significance:
 		return fmt.Sprintf("it is much rarer but not gone, or there is another bug (%s): %s", c.Failure, counts)
 	case c.Failure != "":
-		return fmt.Sprintf("it is not fixed (%s): %s", c.Failure, counts)
+		return fmt.Sprintf("%s (%s): %s", c.notFixed(), c.Failure, counts)
 	case c.Confirmed():
 		return "the fix is confirmed: " + counts
 	case c.Passed():
@@ -258,6 +310,14 @@ func (c Check) String() string {
 		return fmt.Sprintf("a fix is not confirmed: %s (%v)", counts, c.Err)
 	}
 	return "a fix is not confirmed: " + counts + ", which may be chance"
+}
+
+// notFixed allows for another bug if only the anomaly has changed, which shows neither.
+func (c Check) notFixed() string {
+	if c.sameAnomaly || c.original.violation.Anomaly == "" {
+		return "it is not fixed"
+	}
+	return "it is not fixed, or there is another bug"
 }
 
 // Advice says how a test whose saved failure is in dir can pass although its check cannot decide.

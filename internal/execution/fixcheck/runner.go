@@ -56,8 +56,11 @@ type Outcome struct {
 	// Families are those of the faults that a seed of a hunt has injected, under its Workload.
 	Families []string
 	Workload string
-	// Release disposes of the run's files. Keep is true for the first run of a check that fails.
+	// Release disposes of the run's files. Keep is true for the run that a check shows, which replaces an earlier one.
 	Release func(keep bool)
+
+	run        *history.Run // without its history; nil if it is unknown
+	unexpected []string     // the titles of the violations that contradict the claim
 }
 
 // Decided reports whether the run counts as a failure or as a pass. A thin run counts as a pass.
@@ -71,6 +74,7 @@ type Runner struct {
 	Run      func(redrawn bool, seed uint64) Outcome
 	Parallel int
 	Virtual  bool
+	Original Original
 	// Control runs a control run.
 	Control func(seed uint64) Outcome
 	// Whole runs the failure's faults with a full load, if no similar run has checked one of Promised.
@@ -157,12 +161,19 @@ func countingStatus(t Tally) string {
 	return fmt.Sprintf("counting how often similar runs fail: %s", t)
 }
 
-// Check runs similar runs until one fails, the fix is confirmed, most have run, or the limit has passed. If the record
+// Check runs similar runs until the failure recurs, the fix is confirmed, most have run, or the limit has passed. If the record
 // has no counts, it runs a fixed number of both kinds instead. If they pass, the [Wider] runs follow.
 //
 // If most runs are too few to confirm the fix and ctx has a deadline, as in a test, more follow in the time that is left.
-func (r Runner) Check(ctx context.Context, before Record, most int, limit time.Duration) Check {
-	check, began := Check{Before: before.Best(), Uncounted: !before.Counted()}, time.Now()
+//
+// A run that fails in another way than the original fails the check, but does not end it, since the original may yet recur.
+// Replays has the outcomes of the replay, if that has failed in such a way.
+func (r Runner) Check(ctx context.Context, before Record, most int, limit time.Duration, replays ...Outcome) Check {
+	check, began := Check{Before: before.Best(), Uncounted: !before.Counted(), original: r.Original}, time.Now()
+	check.ReplayFailed = len(replays) > 0
+	for _, o := range replays {
+		check.add(new(Tally), o, replayRun)
+	}
 	switch {
 	case check.Uncounted && r.Virtual:
 		most = 2 * usualRuns
@@ -178,10 +189,12 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 	check.planned = check.Before.passesNeeded(most)
 	thin, unchecked := 0, slices.Clone(r.Promised)
 	r.loop(ctx, &before, 0, func(started int) (redrawn, more bool) {
-		took, decided := time.Since(began), check.Failure != "" || check.Before.ConfirmedBy(started-check.Undecided)
+		took, useless := time.Since(began), check.Undecided+check.masked
+		decided := check.recurred() || check.Before.ConfirmedBy(started-useless)
 		done := decided && (started >= min(check.Before.Runs, usualRuns) || took > moreRunsLimit || check.Now.Failed >= maxCheckFailures)
-		enough := started >= most && (took >= spare || started >= MaxRuns)
-		done = done || enough || started > 0 && took > limit || check.Undecided > max(check.Now.Runs, probeRuns)
+		enough := started >= most && (took >= spare || started >= MaxRuns || check.Failure != "")
+		hopeless := useless > max(check.Now.Runs-check.masked, probeRuns)
+		done = done || enough || hopeless || started > 0 && took > limit
 		return before.redrawnIsBetter() || check.Uncounted && started%2 == 1, !done
 	}, func(_ bool, o Outcome) (keep bool) {
 		if !o.Decided() {
@@ -192,7 +205,7 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 			thin++
 		}
 		unchecked = slices.DeleteFunc(unchecked, func(name string) bool { return !slices.Contains(o.NotChecked, name) })
-		return check.add(&check.Now, o)
+		return check.add(&check.Now, o, similarRun)
 	}, func() string { return "checking the fix: " + check.Progress() })
 	if check.Passed() && 2*thin > check.Now.Runs {
 		r.control(ctx, &check, before.Seed)
@@ -201,7 +214,7 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 		r.checkWhole(&check, before.Seed, unchecked[0])
 	}
 	check.Interrupted = ctx.Err() != nil
-	if check.Passed() && before.Trial != nil {
+	if (check.Passed() || check.Differs()) && before.Trial != nil {
 		r.tryOrigin(ctx, &check, before)
 	}
 	if check.Passed() && r.Hunt != nil {

@@ -59,11 +59,14 @@ func WithFullLoad(dir string, run func(dir string) Outcome) Outcome {
 // never serves again passes those, because their few operations merely fail.
 func (r Runner) checkWhole(check *Check, seed uint64, promise string) {
 	o := r.Whole(max(seed, 1))
-	failed := check.add(new(Tally), o) // A pass is not one of a similar run.
+	tally := new(Tally) // A pass is not one of a similar run.
+	failed := len(o.Failures) > 0
 	if failed {
-		check.Now.Add(true)
-	} else if err := cmp.Or(o.Err, o.Unchecked); err != nil {
+		tally = &check.Now
+	}
+	keep := check.add(tally, o, "a run with a full load")
+	if err := cmp.Or(o.Err, o.Unchecked); err != nil && !failed {
 		check.Unchecked = fmt.Sprintf("no similar run checked %q, and in a run with the same faults and a full load, %v", promise, err)
 	}
-	o.Release(failed)
+	o.Release(keep)
 }

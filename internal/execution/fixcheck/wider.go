@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -19,6 +20,14 @@ const (
 	huntTime = time.Minute
 	// A command hunts at most commandSeeds. A test hunts testSeeds, or one in real time, because each go test repeats the check.
 	commandSeeds, testSeeds = 300, 20
+)
+
+// These name the run that has failed.
+const (
+	replayRun  = "the replay"
+	similarRun = "a similar run"
+	originRun  = "the run before shrinking, or one like it,"
+	huntRun    = "a short hunt"
 )
 
 // Wider counts the runs that look beyond the similar ones. Shrinking narrows a failure, or turns it into another, so an edit
@@ -59,17 +68,31 @@ func (w Wider) describeWorkloads() string {
 	return "its workload"
 }
 
-// add counts a run, and reports whether it is the first to fail.
-func (c *Check) add(to *Tally, o Outcome) (first bool) {
+// add counts a run, which name describes. It reports whether that is now the run to show: the first to fail, or the first
+// that may have the original failure.
+func (c *Check) add(to *Tally, o Outcome, name string) (show bool) {
 	if o.Decided() {
 		to.Add(len(o.Failures) > 0)
 		c.Held = xslices.Distinct(append(c.Held, o.Held...))
 	}
-	first = len(o.Failures) > 0 && c.Failure == ""
-	if first {
-		c.Failure = o.Failures[0].Anomaly
+	if len(o.Failures) == 0 {
+		return false
 	}
-	return first
+	if to == &c.Now && !c.original.couldShowIn(o) {
+		c.masked++
+	}
+	isRecorded := func(v anomaly.Violation) bool { return v.Anomaly == c.original.violation.Anomaly }
+	c.sameAnomaly = c.sameAnomaly || slices.ContainsFunc(o.relevant(), isRecorded)
+	if c.recurred() {
+		return false
+	}
+	c.difference.add(c.original, o)
+	if c.Failure != "" && c.difference.exists() {
+		return false
+	}
+	c.Failure = c.original.likest(o).Anomaly
+	c.failed = name
+	return true
 }
 
 // tryOrigin runs the trial that found a shrunk run. In simulation, other seeds follow unless the check has run those.
@@ -78,15 +101,15 @@ func (r Runner) tryOrigin(ctx context.Context, check *Check, before Record) {
 		return
 	}
 	o := r.Run(true, 0)
-	o.Release(check.add(&check.Wider.Origin, o))
+	o.Release(check.add(&check.Wider.Origin, o, originRun))
 	if !r.Virtual || before.redrawnIsBetter() || check.Uncounted {
 		return
 	}
 	began := time.Now()
 	r.loop(ctx, &before, 0, func(started int) (redrawn, more bool) {
-		return true, check.Failure == "" && started < probeRuns && time.Since(began) < moreRunsLimit
+		return true, !check.recurred() && started < probeRuns && time.Since(began) < moreRunsLimit
 	}, func(_ bool, o Outcome) bool {
-		return check.add(&check.Wider.Origin, o)
+		return check.add(&check.Wider.Origin, o, originRun)
 	}, func() string { return "checking the fix: trying the run before shrinking" })
 }
 
@@ -113,8 +136,8 @@ func (r Runner) hunt(ctx context.Context, check *Check, limit time.Duration) {
 		done.Add(1)
 		wider.Families = slices.Compact(slices.Sorted(slices.Values(append(wider.Families, o.Families...))))
 		wider.Workloads = xslices.Distinct(append(wider.Workloads, o.Workload))
-		o.Release(check.add(&wider.Hunt, o))
-		return check.Failure != ""
+		o.Release(check.add(&wider.Hunt, o, huntRun))
+		return check.recurred() || check.difference.violations >= leastDiffering
 	})
 	wider.Unhunted = "no seed reached a verdict in time"
 	if err != nil {

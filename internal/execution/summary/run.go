@@ -134,6 +134,11 @@ func (s *Summary) Conclude(check fixcheck.Check, replayed, saved string) {
 		s.Verdict, s.Reason, s.Rows = Pass, check.String(), nil
 		s.Add("replay", replayed)
 		s.Add("also tried", check.Wider.String())
+	case check.Differs():
+		s.Verdict, s.Reason = Fail, check.String()
+		s.Rows = slices.Insert(s.Rows, 0, Row{Label: "evidence", Text: check.Evidence()})
+	case check.ReplayFailed:
+		s.Verdict, s.Reason = Fail, check.String()
 	case check.Failure != "":
 		s.Verdict, s.Reason = Fail, replayed+", but "+check.String()
 	default:

@@ -98,8 +98,8 @@ func (r *Run) hunter(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) fun
 				events, _ := eventfile.Read(filepath.Join(run.Dir, history.NemesisFile)) // A trial that did not begin has none.
 				outcome.Families = xslices.FilterMap(events, func(e history.Event) (string, bool) { return e.Family, e.Type == history.Inject })
 				outcome.Workload = run.Trial.Workload
-				outcome.Release = func(first bool) {
-					if first {
+				outcome.Release = func(shown bool) {
+					if shown {
 						keep(run.Trial, run.Outcome)
 					}
 				}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
@@ -74,7 +73,7 @@ func (r *Run) similar(replay spec.Trial, redrawn bool, seed uint64) spec.Trial {
 	return checkedLike(replay, trial)
 }
 
-// runner returns the runner of a replay's similar runs. It passes the first that fails in a check to keep.
+// runner returns the runner of a replay's similar runs. It passes the one that a check shows to keep.
 func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fixcheck.Runner, error) {
 	replayers, err := r.start()
 	if err == nil {
@@ -86,8 +85,8 @@ func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fi
 	run := func(trial spec.Trial) fixcheck.Outcome {
 		outcome := replayers.pool.Inspect(trial, nil)
 		judged := judge(outcome, r.Similar.Only)
-		judged.Release = func(first bool) {
-			if first {
+		judged.Release = func(shown bool) {
+			if shown {
 				keep(trial, outcome)
 			}
 			outcome.Discard()
@@ -125,11 +124,12 @@ func checkedLike(replay, trial spec.Trial) spec.Trial {
 
 // judge returns whether a replay counts as failing. Only is as in a [fixcheck.Record].
 func judge(outcome pool.Outcome, only anomaly.Name) fixcheck.Outcome {
+	judged := fixcheck.OutcomeIn(outcome.Dir, outcome.Result, only, outcome.Err)
 	if death, died := errors.AsType[*pool.Death](outcome.Err); died && death.OfNode && cmp.Or(only, anomaly.NodeCrashed) == anomaly.NodeCrashed {
-		return fixcheck.Outcome{Failures: []anomaly.Violation{{Anomaly: anomaly.NodeCrashed}}}
+		judged.Failures = []anomaly.Violation{{Anomaly: anomaly.NodeCrashed}}
+		judged.Err, judged.Unchecked = nil, nil
 	}
-	manifest, _ := history.ReadManifest(outcome.Dir) // without one, there is no violation either
-	return fixcheck.OutcomeOf(outcome.Result, manifest, only, outcome.Err)
+	return judged
 }
 
 // Count adds to the counts of similar runs, as [fixcheck.Runner.Count] does, and saves them. The bug must still be there.
@@ -173,11 +173,18 @@ func (r *Run) WithCounts(replay spec.Trial) (*Run, spec.Trial) {
 }
 
 // Confirm follows a replay in which the violation has not recurred, and whose target may differ from the run's. It runs
-// similar runs as [fixcheck.Runner.Check] does, and passes the first that fails to keep.
-func (r *Run) Confirm(replay spec.Trial, most int, limit time.Duration, keep func(spec.Trial, pool.Outcome)) (fixcheck.Check, error) {
+// similar runs as [fixcheck.Runner.Check] does, and passes the failing run to show to keep. A later call of keep replaces
+// an earlier one. Failed has the replay's outcomes if [Run.FailsOtherwise] holds for them.
+func (r *Run) Confirm(replay spec.Trial, most int, limit time.Duration, keep func(spec.Trial, pool.Outcome), failed ...fixcheck.Outcome) (fixcheck.Check, error) {
 	runner, err := r.runner(replay, keep)
 	if err != nil {
 		return fixcheck.Check{}, err
 	}
-	return runner.Check(r.ctx, r.Similar, most, limit), nil
+	runner.Original = fixcheck.OriginalIn(r.Dir, r.Similar.Only)
+	return runner.Check(r.ctx, r.Similar, most, limit, failed...), nil
+}
+
+// FailsOtherwise reports whether replays have failed, but only with violations that differ from the run's.
+func (r *Run) FailsOtherwise(replays ...fixcheck.Outcome) bool {
+	return fixcheck.OriginalIn(r.Dir, r.Similar.Only).DiffersFrom(replays...)
 }

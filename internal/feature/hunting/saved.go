@@ -10,9 +10,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -132,6 +134,8 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 	switch {
 	case err != nil:
 		return result, false, err
+	case failsOtherwise(saved, result):
+		return c.confirm(ctx, s, saved, spec.Trial{}, "the saved failure "+relative(dir), result)
 	case result.Conformance() == checker.NotAsClaimed:
 		s.options.Shrink, result.Findings[0].SavedDir = 0, dir
 		s.examine(ctx, result.Findings)
@@ -159,19 +163,47 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 	return c.confirm(ctx, s, saved, spec.Trial{}, "the saved failure "+relative(dir), result)
 }
 
-// confirmRequested follows the replay that an environment variable has asked for, if that has passed. It reports
-// whether it has checked a fix, which then decides the test.
+// failuresOf returns the outcomes of the replays that have failed.
+func failuresOf(replays Result) (failed []fixcheck.Outcome) {
+	for _, finding := range replays.Findings {
+		if finding.Expected {
+			continue
+		}
+		_, result, _ := readRun(finding.Dir) // A panic leaves none.
+		outcome := fixcheck.OutcomeIn(finding.Dir, result, "", nil)
+		if len(outcome.Failures) == 0 {
+			outcome.Failures = []anomaly.Violation{finding.Violation}
+		}
+		failed = append(failed, outcome)
+	}
+	return failed
+}
+
+// failsOtherwise reports whether the replays of a run have failed, but perhaps with another finding.
+func failsOtherwise(run *failedrun.Run, replays Result) bool {
+	testFailed := slices.Contains(replays.Unexpected, string(trialloop.TestFailed))
+	return replays.Conformance() == checker.NotAsClaimed && !testFailed && run.FailsOtherwise(failuresOf(replays)...)
+}
+
+// confirmRequested follows the replay that an environment variable has asked for, if that has passed or has failed in
+// another way. It reports whether it has checked a fix, which then decides the test.
 func (c *checkCall) confirmRequested(ctx context.Context, s *search, requested spec.Trial, replayed Result) (_ Result, checked bool, _ error) {
 	c.t.Helper()
 	run, err := s.open(ctx, requested.Replay)
-	if err != nil || !failedrun.CanConfirm(requested) || replayed.Conformance() == checker.NotAsClaimed || replayed.Interrupted || len(replayed.NotRun) > 0 {
+	if err != nil || !failedrun.CanConfirm(requested) || replayed.Interrupted || len(replayed.NotRun) > 0 {
 		return replayed, false, nil // The replay has reported a damaged run.
 	}
 	defer run.Close()
-	if summary.OnlyKnown(replayed.Promises) != "" || !run.Similar.Counted() && !fixcheck.AlwaysChecked(run.Manifest) {
+	if !run.Similar.Counted() && !fixcheck.AlwaysChecked(run.Manifest) {
 		return replayed, false, nil
 	}
-	c.removeRuns(s, &replayed)
+	switch {
+	case failsOtherwise(run, replayed):
+	case replayed.Conformance() == checker.NotAsClaimed, summary.OnlyKnown(replayed.Promises) != "":
+		return replayed, false, nil
+	default:
+		c.removeRuns(s, &replayed)
+	}
 	result, _, err := c.confirm(ctx, s, run, requested, "the failure in "+relative(run.Dir), replayed)
 	return result, true, err // The replay of a shrunk run is often too small to be a pass by itself.
 }
@@ -181,8 +213,9 @@ func (c *checkCall) confirmRequested(ctx context.Context, s *search, requested s
 func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, requested spec.Trial, name string, result Result) (_ Result, failed bool, _ error) {
 	c.t.Helper()
 	var failing spec.Trial
-	check, err := run.Confirm(spec.Trial{Replay: run.Dir}.Or(requested), run.Similar.Best().TestRuns(), history.Never, func(t spec.Trial, _ pool.Outcome) { failing = t })
-	if err == nil && check.Failure != "" {
+	keep := func(t spec.Trial, _ pool.Outcome) { failing = t }
+	check, err := run.Confirm(spec.Trial{Replay: run.Dir}.Or(requested), run.Similar.Best().TestRuns(), history.Never, keep, failuresOf(result)...)
+	if err == nil && check.Failure != "" && !check.ShowsReplay() {
 		result, err = s.runEach(ctx, []spec.Trial{failing})
 	}
 	switch {
@@ -194,8 +227,10 @@ func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, 
 	}
 	var brief summary.Summary
 	if result.Conformance() == checker.NotAsClaimed { // A similar run may not fail twice.
-		s.options.Shrink = 0
-		s.examine(ctx, result.Findings)
+		if examined := check.ShowsReplay() && requested.Replay != ""; !examined {
+			s.options.Shrink = 0
+			s.examine(ctx, result.Findings)
+		}
 		brief = c.summarize(ctx, result)
 	}
 	brief.Conclude(check, name+" did not recur", relative(run.Dir))
