@@ -24,6 +24,8 @@ type Outage struct {
 	Certain time.Duration
 	// Excuse is a clause that says why the system may not be to blame, or empty.
 	Excuse string
+
+	overloadEnds time.Duration // zero unless the clients' requests explain its beginning
 }
 
 // String says what was not served, as in "no node served updates of k3.1".
@@ -93,6 +95,7 @@ func (r *Record) outage(class opclass.Class, nodes []string, span Span) Outage {
 		waiting := r.waiting(class, nodes, span)
 		if until := r.OverloadEnds(class, nodes, span); until > span.From {
 			waiting.From = max(waiting.From, until)
+			o.overloadEnds = until
 			o.Excuse = "Rashomon's clients may have overloaded the system (--rate)"
 		}
 		o.Certain = waiting.Length()

@@ -68,7 +68,8 @@ type Uptime struct {
 	Share float64 `json:"share"`
 	*Interval
 	LongestOutage time.Duration `json:"longest_outage_ns"`
-	// Unmeasured is the time, of all faults together, in which no request showed whether the group served. Share leaves it out.
+	// Unmeasured is the time, of all faults together, in which no request showed whether the group served, or in which
+	// overload explains its failures. Share leaves it out.
 	Unmeasured time.Duration `json:"unmeasured_ns,omitempty"`
 
 	services []service.Timeline // one for each fault
@@ -142,6 +143,7 @@ func (s *System) measureRuns(runs []view.Cleaned) {
 			continue
 		}
 		figures := measure.Run(run, entry.Unclean.Result, standstills...)
+		s.overloaded += figures.Overloaded
 		if isClockCase(entry) {
 			s.addClockCase(figures, entry)
 			continue

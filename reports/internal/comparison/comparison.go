@@ -127,6 +127,7 @@ type System struct {
 	unclassified         bool            // as in measure.Figures
 	lags                 service.Lags    // of the run with the greatest
 	stalls               []time.Duration // of the harness itself
+	overloaded           time.Duration   // as in measure.Figures
 	clockNote            string          // on what an unrequested clock case found
 	missing, clientDoubt []string        // the lines of NotTested about cases, and about the client
 	timing               string

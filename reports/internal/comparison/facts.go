@@ -125,7 +125,7 @@ func (s System) leaderNote() (note string, doubtful bool) {
 	if doubtful && !s.shown.Run.Manifest.NoFailover {
 		return "the leader of " + s.Name + " is unknown, so nodes were hit in turn" + nameTheLeader, true
 	}
-	return s.Name + " has no leader, so nodes were hit in turn", false
+	return s.Name + " names no leader, so nodes were hit in turn", false
 }
 
 // timing has one line, unless the systems ran with different timing.

@@ -202,7 +202,7 @@ func (u *Uptime) outage() view.Cell {
 	}
 }
 
-// doubtfulSilence returns the longest time without an answer, if nobody asked in a notable part of it. Otherwise it is 0.
+// doubtfulSilence returns the longest time without an answer, if a notable part of it was not measured. Otherwise it is 0.
 func (u *Uptime) doubtfulSilence() (longest time.Duration) {
 	for _, s := range u.services {
 		longest = max(longest, s.LongestSilence())

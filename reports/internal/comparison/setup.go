@@ -22,10 +22,22 @@ func (c Comparison) setup() []view.Fact {
 				s.Name, view.Counted(len(s.stalls), "stall"), brief(slices.Max(s.stalls))))
 		}
 	}
+	warnings = append(warnings, c.overloadNote()...)
 	return xslices.Filter([]view.Fact{
 		{Label: "systems", Lines: xslices.Map(ran, System.description)},
 		{Label: "warning", Lines: warnings},
 	}, func(f view.Fact) bool { return len(f.Lines) > 0 })
+}
+
+// overloadNote says how much time the figures leave out.
+func (c Comparison) overloadNote() []string {
+	left := xslices.FilterMap(c.Systems, func(s System) (string, bool) {
+		return brief(s.overloaded) + " of " + s.Name, s.overloaded >= service.Noticeable
+	})
+	if len(left) == 0 {
+		return nil
+	}
+	return []string{"outages that began under overload count as not measured (" + view.Foremost(left, ", ") + "); lower --rate, or use a quieter machine"}
 }
 
 func (c Comparison) sizeWarning() []string {

@@ -26,6 +26,8 @@ const (
 	faultLength = 6 * time.Second
 	rest        = 3 * time.Second
 	forever     = time.Hour
+	stallLength = 900 * ms
+	slowdown    = 600 * ms // before a clogged store stops answering
 )
 
 // How the reference store treats a request that it cannot serve.
@@ -47,6 +49,10 @@ type script struct {
 	rejoins time.Duration
 	// slow is added to the latency during the fault.
 	slow time.Duration
+	// stalls makes the whole machine stand still for stallLength, from that time on.
+	stalls time.Duration
+	// clogs makes all nodes answer ever more slowly from that time on, and then not at all for stallLength.
+	clogs time.Duration
 	// wipes adds a mixed fault that destroys all data.
 	wipes bool
 	// leaks lets data cross the partition.
@@ -87,7 +93,11 @@ func (s *store) Play(_ context.Context, stage harness.Stage) error {
 	s.cut = time.Now()
 	s.mu.Unlock()
 	stage.Record(e)
-	time.Sleep(faultLength)
+	if s.stalls > 0 {
+		time.Sleep(s.stalls + stallLength)
+		stage.Record(history.Event{Type: history.Stall, Took: stallLength})
+	}
+	time.Sleep(faultLength - time.Since(s.cut))
 	e.Type = history.Heal
 	stage.Record(e)
 	time.Sleep(rest)
@@ -132,6 +142,23 @@ func (s *store) state(node string, writing bool) (serves, follows bool, latency 
 	return time.Since(s.cut) >= from, s.leaderOnly && node != "n2", ms + s.slow
 }
 
+// delay returns what overload adds to a request that begins now.
+func (s *store) delay() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	stalled, clogged := time.Since(s.cut)-s.stalls, time.Since(s.cut)-s.clogs
+	switch {
+	case s.cut.IsZero():
+	case s.stalls > 0 && 0 <= stalled && stalled < stallLength:
+		return stallLength - stalled
+	case s.clogs > 0 && 0 <= clogged && clogged < slowdown:
+		return timeout * clogged / slowdown
+	case s.clogs > 0 && 0 <= clogged && clogged < slowdown+stallLength:
+		return timeout
+	}
+	return 0
+}
+
 type client struct {
 	store *store
 	node  string
@@ -139,7 +166,7 @@ type client struct {
 
 func (c client) await(ctx context.Context, writing bool) error {
 	_, _, latency := c.store.state(c.node, writing)
-	time.Sleep(latency)
+	time.Sleep(latency + min(c.store.delay(), timeout))
 	for ctx.Err() == nil {
 		switch serves, follows, _ := c.store.state(c.node, writing); {
 		case follows, !serves && c.store.failure == refuses:

@@ -116,6 +116,30 @@ func (s script) checkFigures(t *testing.T) {
 	}
 }
 
+func TestOverloadIsNotTheSystemsOutage(t *testing.T) {
+	for name, s := range map[string]script{"a stall of the machine": {stalls: 2 * time.Second}, "too many requests": {clogs: 2 * time.Second}} {
+		t.Run(name, func(t *testing.T) {
+			s.readsUntil, s.writesUntil, s.noFailover = forever, forever, true // It always serves.
+			entry, _ := s.try(t)
+			c := compare(entry)
+			cut, phase := c.Systems[0].Cases[0], c.Systems[0].Cases[1]
+			for i, u := range []*Uptime{cut.MajorityReads, cut.MajorityWrites, cut.MinorityReads, cut.MinorityWrites, phase.Reads, phase.Writes} {
+				if u.Share != 1 || u.LongestOutage != 0 || u.Unmeasured < stallLength/2 || u.Unmeasured > 2*stallLength {
+					t.Errorf("figure %d: share %.3f, longest outage %v, unmeasured %v", i, u.Share, u.LongestOutage, u.Unmeasured)
+				}
+			}
+			wantText(t, c, "served reads and writes on the minority side", "outages that began under overload count as not measured")
+		})
+	}
+}
+
+func TestAStallHidesNoOutageOfTheSystem(t *testing.T) {
+	s := scripts["consensus"]
+	s.failure, s.stalls = refuses, 400*ms
+	entry, _ := s.try(t)
+	wantText(t, compare(entry), "store after 1.6 s after 1.6 s no no 1.6 s 1.6 s none")
+}
+
 // The deposed leader's compare-and-sets miss its successor's writes, which the store keeps.
 func TestWritesThatOnlyTheLosingSideMissedAreNotLost(t *testing.T) {
 	s := scripts["split brain"]
@@ -175,7 +199,7 @@ func TestScreenOfScripts(t *testing.T) {
 		}},
 		"none expected":  {script: script{writesFrom: forever, noFailover: true}, want: []string{"store yes no no no 0 s 6.0 s none"}},
 		"leak":           {script: script{readsUntil: forever, writesUntil: forever, leaks: true}, want: []string{"undecided: clients reached"}},
-		"slow":           {script: script{slow: 150 * ms, anonymous: true}, want: []string{"store (a node) yes yes no no", "store has no leader"}},
+		"slow":           {script: script{slow: 150 * ms, anonymous: true}, want: []string{"store (a node) yes yes no no", "store names no leader"}},
 		"unknown leader": {script: script{writesFrom: takeover, anonymous: true}, want: []string{"the leader of store is unknown"}},
 	} {
 		t.Run(name, func(t *testing.T) {

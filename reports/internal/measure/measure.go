@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -27,6 +28,8 @@ type Figures struct {
 	Calm, Faulty StaleCurve
 	// Lags are those of the whole run.
 	Lags service.Lags
+	// Overloaded is about how much time of outages the timelines leave out, because overload explains it.
+	Overloaded time.Duration
 	// Unclassified means that the workload does not say of some operations whether they read or write.
 	Unclassified bool
 }
@@ -63,6 +66,7 @@ func Run(run *history.Run, result checker.Result, earlier ...failover.Standstill
 		f.Undecided = cmp.Or(f.Undecided, f.crossed(run, data), f.missingFailover(run, record))
 		f.decideWithout(standstills)
 	}
+	figures.leaveOutOverload(record.Overload())
 	figures.Phase.Loss = data.attributeLosses(figures.Faults, result)
 	ctx, cancel := context.WithTimeout(context.Background(), witnessTime)
 	defer cancel()

@@ -17,6 +17,27 @@ func (s *Side) measure(record *service.Record, during, around Span) {
 	}
 }
 
+// leaveOut makes the outages that overload explains unmeasured. It returns the most time that this takes from a class.
+func (s *Side) leaveOut(overload service.Overload) (most time.Duration) {
+	for _, class := range opclass.Classes {
+		before := s.During[class].Down()
+		s.During[class] = overload.LeaveOut(s.During[class])
+		s.Around[class] = overload.LeaveOut(s.Around[class])
+		most = max(most, before-s.During[class].Down())
+	}
+	return most
+}
+
+// leaveOutOverload keeps overload from showing as the system's own outages.
+func (figures *Figures) leaveOutOverload(overload service.Overload) {
+	var inFaults time.Duration
+	for i := range figures.Faults {
+		f := &figures.Faults[i]
+		inFaults += max(f.Majority.leaveOut(overload), f.Minority.leaveOut(overload), f.Anywhere.leaveOut(overload))
+	}
+	figures.Overloaded = max(inFaults, figures.Phase.Anywhere.leaveOut(overload))
+}
+
 // endsDown reports whether the longest outage lasted until the end, and took at least this share of the time.
 func endsDown(t service.Timeline, share float64) bool {
 	outage := t.Longest()
