@@ -133,8 +133,8 @@ func (c Command) summarizeChecked(paths []string, runs []reports.Entry, briefs [
 	if n := len(runsThatAre(checker.Undecided, runs)); n > 0 && s.Verdict == summary.Fail {
 		s.NotTested = slices.Insert(s.NotTested, 0, reports.Counted(n, "other run")+" could not be decided")
 	}
-	if lost := xslices.Sum(runs, func(run reports.Entry) int { return run.Result.LostCommits.Certain }); lost > 0 {
-		s.Lost = summary.Lost(lost)
+	if lost := xslices.Sum(runs, func(run reports.Entry) int { return run.Result.LostCommits.Certain }); lost > 0 && s.Verdict != summary.Fail {
+		s.Lost = summary.Lost(lost) // A failure keeps the figure of the run whose witness it shows.
 	}
 	return s
 }

@@ -114,7 +114,7 @@ var newsLine = regexp.MustCompile(`(?m)^\s*seed (\d+): (.*)\n`)
 // firstIn returns the first violation in a hunt's progress that stops it, or nil.
 func (l Limit) firstIn(progress string) *Finding {
 	for _, match := range newsLine.FindAllStringSubmatch(progress, -1) {
-		title, needsPOSIX := strings.CutSuffix(match[2], ", but not on ext4")
+		title, needsPOSIX := strings.CutSuffix(match[2], " (only a warning, because ext4 would prevent it)")
 		if needsPOSIX && !l.POSIX {
 			continue
 		}

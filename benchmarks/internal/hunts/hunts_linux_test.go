@@ -21,7 +21,7 @@ func scripted(t *testing.T, commands, report string) Hunt {
 func TestFirstSkipsWhatDoesNotFailAHunt(t *testing.T) {
 	hunt := scripted(t, `
 		echo 'seed 2: stale read (allowed)' >&2
-		echo 'seed 3: lost commit, but not on ext4' >&2
+		echo 'seed 3: lost commit (only a warning, because ext4 would prevent it)' >&2
 		echo 'seed 5: node crashed' >&2
 		while :; do sleep 0.1; done`,
 		`{"trials": 5, "findings": [{"title": "node crashed", "sentence": "n1 crashed"}]}`)

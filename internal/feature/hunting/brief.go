@@ -105,7 +105,9 @@ func (d Description) addTested(s *summary.Summary, prefix string) {
 
 // show makes the finding the summary's witness. It prefers the shrunk run.
 func (f Finding) show(s *summary.Summary) {
+	s.Lost = "" // The figure beside a witness is that of its run.
 	if f.shrunk != nil {
+		s.Lost = lostIn(f.shrunk.Check)
 		s.Show(f.shrunk.Run, f.shrunk.Violation)
 		if f.shrunk.From == f.shrunk.To {
 			s.Add("not shrunk", "no smaller run was found in time; rashomon shrink tries for longer")
@@ -114,7 +116,8 @@ func (f Finding) show(s *summary.Summary) {
 		}
 	} else if f.Violation.Anomaly == trialloop.TestFailed {
 		s.Sentence = f.Violation.Sentence
-	} else if run, _, _ := readRun(f.Dir); run != nil {
+	} else if run, result, _ := readRun(f.Dir); run != nil {
+		s.Lost = lostIn(result)
 		s.Show(run, f.Violation)
 	} else { // A panic has ended the run before it had a history.
 		s.Show(&history.Run{Dir: f.Dir}, f.Violation)

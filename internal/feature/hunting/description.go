@@ -23,7 +23,7 @@ import (
 type Description struct {
 	result   Result
 	reason   string // for the verdict
-	lost     string // empty unless updates were lost
+	lost     string // in all seeds; empty unless updates were lost
 	findings []describedFinding
 	// Warnings do not change the verdict. Known has the known findings, and what the seeds have avoided.
 	warnings []warning
@@ -80,6 +80,9 @@ func Describe(r Result) Description {
 	if r.LostCommits > 0 {
 		d.lost = summary.Lost(r.LostCommits)
 	}
+	if r.lossySeeds > 1 {
+		d.lost += ", in " + plural.Count(r.lossySeeds, "seed") + " together"
+	}
 	d.violations.add("allowed by the claim", strings.Join(counted(r.Allowed, "seed"), ", "))
 	d.violations.add("data loss", d.lost)
 	if len(r.Unexpected) > 1 {
@@ -99,6 +102,14 @@ func Describe(r Result) Description {
 		d.unused = []string{"faults that no seed injected: " + strings.Join(unused, ", ")}
 	}
 	return d
+}
+
+// lostIn describes the data loss of one run, or returns "".
+func lostIn(result checker.Result) string {
+	if result.LostCommits.Certain == 0 {
+		return ""
+	}
+	return summary.Lost(result.LostCommits.Certain)
 }
 
 // counted returns texts such as "kill (9 seeds)", the most frequent first.

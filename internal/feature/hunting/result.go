@@ -30,6 +30,7 @@ type Result struct {
 	Avoided map[string]int
 	// LostCommits is the number of acknowledged updates that were certainly lost, in all seeds.
 	LostCommits int
+	lossySeeds  int // that contribute to it
 	// Promises are those of all seeds. One is broken if any seed broke it, and otherwise held if it held in any.
 	Promises checker.Promises
 	// Caveats are what the hunt was asked to test and no seed did.

@@ -94,7 +94,7 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 			return "", err
 		}
 		defer func() {
-			news = cmp.Or(news, fmt.Sprintf("seed %d: %s, but not on ext4", run.Trial.Seed, t.NeedsPOSIX.Title()))
+			news = cmp.Or(news, fmt.Sprintf("seed %d: %s (only a warning, because ext4 would prevent it)", run.Trial.Seed, t.NeedsPOSIX.Title()))
 		}()
 	}
 	manifest, crash := run.Manifest, run.Crash
@@ -241,7 +241,10 @@ func (t *tally) copy(run trialloop.Run, report func(dir string) error) (string, 
 
 // addAllowed counts every anomaly of a seed that is not unexpected. A finding shows only the foremost.
 func (t *tally) addAllowed(result checker.Result, unexpected []string) {
-	t.LostCommits += result.LostCommits.Certain
+	if lost := result.LostCommits.Certain; lost > 0 {
+		t.LostCommits += lost
+		t.lossySeeds++
+	}
 	others := slices.DeleteFunc(slices.Clone(result.Violations), isKnown)
 	for _, title := range xslices.Distinct(xslices.Map(others, anomaly.Violation.Title)) {
 		if !slices.Contains(unexpected, title) {

@@ -193,6 +193,26 @@ func TestAllowedDataLossIsNamed(t *testing.T) {
 	}
 }
 
+func TestTheLossBesideAWitnessIsThatOfItsRun(t *testing.T) {
+	var runs []trialloop.Run
+	for i, lost := range []int{1, 3} {
+		result := violating(time.Second, anomaly.LostCommit)
+		result.LostCommits = counts.Bounds{Certain: lost, Possible: lost}
+		run := recorded(t, uint64(i+1), "kill", result, nil)
+		if err := history.WriteJSON(filepath.Join(run.Dir, history.ResultFile), result); err != nil {
+			t.Fatal(err)
+		}
+		runs = append(runs, run)
+	}
+	result := resultOf(t, runs...)
+	if got := Describe(result).Brief().Lost; got != "at least 1 acknowledged update" {
+		t.Errorf("beside the witness of seed 1: %q", got)
+	}
+	if summary := result.Summary(); result.LostCommits != 4 || !strings.Contains(summary, "at least 4 acknowledged updates, in 2 seeds together") {
+		t.Errorf("%d updates were lost in all:\n%s", result.LostCommits, summary)
+	}
+}
+
 func TestFiguresAboutLeaders(t *testing.T) {
 	if summary := resultOf(t, recorded(t, 1, "kill", pass, nil)).Summary(); !strings.Contains(summary, "faults injected: none\n") {
 		t.Errorf("a system without leaders:\n%s", summary)
