@@ -262,7 +262,7 @@ func (p *player) inject(ctx context.Context, f fault) {
 			event.Moment.Delay = time.Since(f.sighting.at)
 		}
 		if f.leaderless {
-			event.Reason = "the system has no leader, so a random node was chosen"
+			event.Reason = "the target names no leader, so a random node was chosen"
 		} else if f.found != "" {
 			event.Reason = "updates depended on " + f.found + ", so it was taken for the leader"
 		}

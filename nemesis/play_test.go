@@ -232,7 +232,7 @@ func TestLeader(t *testing.T) {
 			stage := f.stage(10*time.Second, 1)
 			stage.Leader = nil
 			wantHealed(t, f, play(t.Context(), stage, leader(t), nil))
-			wantEvents(t, f, "1s inject kill random-minority [n1 n2] the system has no leader, so a random node was chosen",
+			wantEvents(t, f, "1s inject kill random-minority [n1 n2] the target names no leader, so a random node was chosen",
 				"3s heal kill random-minority [n1 n2]")
 		})
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -20,8 +21,8 @@ func readBack(run *history.Run) (all []anomaly.Violation) {
 		case e.Detail == "" || e.Type != history.Restart && e.Type != history.AgedData || anyDamaged(run):
 		case e.Type == history.Restart:
 			all = append(all, anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: fmt.Sprintf(
-				"The cluster did not recover when all nodes were killed and restarted at %s, after the final reads: %s later, %s. If the system needs longer, raise --recovery-timeout.",
-				sentence.Seconds(e.Time-e.Took), sentence.Seconds(e.Took), sentence.OneLine(e.Detail))})
+				"The cluster did not recover when all nodes%s were killed and restarted at %s, after the final reads: %s later, %s. If the system needs longer, raise --recovery-timeout.",
+				exceptSpared(run), sentence.Seconds(e.Time-e.Took), sentence.Seconds(e.Took), sentence.OneLine(e.Detail))})
 		default:
 			all = append(all, anomaly.Violation{Anomaly: anomaly.LostCommit, Time: e.Time, Sentence: "Data that was stored while the cluster was aged is gone: " + sentence.OneLine(e.Detail) + "."})
 		}
@@ -44,6 +45,11 @@ func notReadBack(run *history.Run) (caveats counts.Caveats) {
 	return caveats
 }
 
+// exceptSpared names the nodes that the final restart spares, if any.
+func exceptSpared(run *history.Run) string {
+	return topology.Of(run.Manifest).ExceptDependencies(run.Nodes())
+}
+
 func anyDamaged(run *history.Run) bool {
 	return slices.ContainsFunc(run.Nodes(), func(node string) bool { return damagedBy(run, node, run.PhaseBegins(history.Final)) })
 }
@@ -56,7 +62,7 @@ func FinalNote(run *history.Run, v anomaly.Violation, advice func(v anomaly.Viol
 		switch {
 		case v.At() < max(final, e.Time) || v.Anomaly == anomaly.NoRecovery:
 		case e.Type == history.Restart && e.Reason == "" && v.Anomaly != anomaly.LogPattern && v.Anomaly != anomaly.AssertionFailed:
-			note += fmt.Sprintf(" All nodes had been killed and restarted at %s, to check what they had stored.", sentence.Seconds(e.Time-e.Took))
+			note += fmt.Sprintf(" All nodes%s had been killed and restarted at %s, to check what they had stored.", exceptSpared(run), sentence.Seconds(e.Time-e.Took))
 			if v.Anomaly == anomaly.LostCommit && run.Manifest.LeaderOnly {
 				note += " If the update is still in their logs, the new leader serves reads before it has committed those."
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -155,7 +156,8 @@ func selection(events []event, kept []int) inspect.Selection {
 func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Event {
 	switch d := e.delay; {
 	case e.restart:
-		return cause.Event{Text: "kill and restart of all nodes after the load, at " + incident.Seconds(e.begins), Kind: identity.Restart, Time: e.begins}
+		nodes := "all nodes" + topology.Of(c.Run.Manifest).ExceptDependencies(c.Run.Nodes())
+		return cause.Event{Text: "kill and restart of " + nodes + " after the load, at " + incident.Seconds(e.begins), Kind: identity.Restart, Time: e.begins}
 	case e.setting != nil:
 		return cause.Event{Text: e.setting.Text}
 	case d != nil && d.Site == "":

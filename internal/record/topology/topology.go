@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -57,6 +58,18 @@ func (t Topology) Serves(node string) bool {
 // Tested returns those of the nodes that are not dependencies.
 func (t Topology) Tested(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), t.IsDependency)
+}
+
+// ExceptDependencies returns the words that narrow "all nodes" to the [Topology.Tested] ones, with a leading space.
+func (t Topology) ExceptDependencies(nodes []string) string {
+	spared := xslices.Filter(nodes, t.IsDependency)
+	switch len(spared) {
+	case 0:
+		return ""
+	case 1:
+		return " except the dependency " + spared[0]
+	}
+	return " except the dependencies " + plural.And(spared)
 }
 
 // IsForcedStop reports whether an event is a graceful stop in which a dependency had to be killed.
