@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/record/phrases"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -267,7 +268,7 @@ func (p *player) inject(ctx context.Context, f fault) {
 			event.Reason = "updates depended on " + f.found + ", so it was taken for the leader"
 		}
 		if means := p.means(f); means != "" {
-			note = strings.TrimSpace("via " + means + " " + note)
+			note = phrases.Means(strings.TrimSpace(means + " " + note))
 		}
 		event.Detail = strings.TrimSpace(event.Detail + " " + note)
 		if err != nil {

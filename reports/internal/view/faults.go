@@ -74,8 +74,9 @@ func Faults(events []history.Event, end time.Duration) []Fault {
 	var all []Fault
 	incidents := incident.Until(events, history.Never)
 	for _, f := range incidents[:min(len(incidents), maxFaults)] {
+		plain := inPlainWords(f.Event)
 		drawn := Fault{
-			Hue: hue(f.Family), Lane: cmp.Or(f.Family, other), Name: incident.TitleOf(f.Event), Label: incident.Label(f.Event),
+			Hue: hue(f.Family), Lane: cmp.Or(f.Family, other), Name: incident.TitleOf(plain), Label: incident.Label(plain),
 			Nodes: strings.Join(f.Nodes, " "), From: f.Time, To: end,
 		}
 		if f.Of().On == history.OnMembers {

@@ -68,8 +68,8 @@ func InTime(d time.Duration) Quantity {
 
 // The words for operations are those of the terminal.
 var (
-	Client, Call, Span, Outcome = summary.Client, summary.Call, summary.Span, summary.Outcome
-	instant, elements, answer   = summary.Instant, summary.Elements, summary.Answer
+	Client, Call, Span        = summary.Client, summary.Call, summary.Span
+	instant, elements, answer = summary.Instant, summary.Elements, summary.Answer
 )
 
 // Count groups digits by thousands.

@@ -407,7 +407,7 @@ func operationRows(operations []history.Operation, about []int64) []operationRow
 }
 
 func newEvent(event history.Event) eventRow {
-	row := eventRow{Time: fmt.Sprintf("%.3f s", event.Time.Seconds()), Type: string(event.Type), What: incident.Label(event)}
+	row := eventRow{Time: fmt.Sprintf("%.3f s", event.Time.Seconds()), Type: string(event.Type), What: incident.Label(inPlainWords(event))}
 	if event.Family != "" {
 		row.Hue = hue(event.Family)
 	}
@@ -474,7 +474,7 @@ func newEvent(event history.Event) eventRow {
 	if event.Fault > 0 {
 		row.Fault = "#" + strconv.Itoa(event.Fault)
 	}
-	row.Links = Foremost(event.Links, " ")
+	row.Links = strings.TrimSpace(Foremost(event.Links, " ") + " " + meansOf(event))
 	if event.Took > 0 {
 		row.Took = Duration(event.Took)
 	}

@@ -55,7 +55,7 @@ func states(run *history.Run, end time.Duration) []state {
 	for _, e := range run.Events {
 		switch e.Type {
 		case history.Inject:
-			if label := condition(e); label != "" {
+			if label := condition(inPlainWords(e)); label != "" {
 				for _, node := range e.Nodes {
 					faulty[e.Fault] = append(faulty[e.Fault], begin(node, hue(e.Family), label, e.Time))
 				}

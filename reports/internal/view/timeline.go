@@ -133,7 +133,7 @@ func newTimeline(witness, neighbours []history.Operation, about []int64, edges [
 	for i, o := range all {
 		from, to := scale.x(o.Invoke), scale.x(o.Complete)
 		b := bar{X: from, Width: max(to-from, 3), Height: otherLane - 8, Outcome: o.Outcome,
-			Title: strings.Join([]string{Client(o), Call(o, about), o.Outcome.String(), Span(o)}, " · ")}
+			Title: strings.Join([]string{Client(o), Call(o, about), outcomeWords[o.Outcome], Span(o)}, " · ")}
 		if i < len(witness) {
 			b.Witness, b.Impossible, b.Height = true, i == culprit, witnessLane-12
 			left, right := scale.room(i, witness)

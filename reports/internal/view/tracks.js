@@ -10,7 +10,7 @@ let seen, settling                               // seen is what measure has cou
 // Each track has lines with a name and a colour, and marks of its height.
 const tracks = [
 	{name: "latency", height: 100, lines: [["p50", "p50"], ["p99", "p99"]], marks: () => [["0.1 ms", 0], ["1 ms", .2], ["10 ms", .4], ["0.1 s", .6], ["1 s", .8]]},
-	{name: "ops/s", height: 54, lines: [["ok", "ok"], ["fail", "failed"], ["info", "unknown"]], marks: () => [["0", 0], [Math.round(seen.most).toLocaleString("en"), 1]]},
+	{name: "ops/s", height: 54, lines: [["ok", "ok"], ["failed", "failed"], ["unknown", "unknown"]], marks: () => [["0", 0], [Math.round(seen.most).toLocaleString("en"), 1]]},
 	{name: "availability", height: 54, lines: [["all", "ink"], ["majority", "ok"], ["minority", "unknown"]], marks: () => [["0 %", 0], ["100 %", 1]]},
 	{name: "staleness", height: 54, lines: [], marks: () => [["1 ms", 0], ["0.1 s", .4], ["10 s", .8]]},
 ]
@@ -155,7 +155,7 @@ function figures({offsetX, offsetY}) {
 	const rate = outcome => Math.round(perSecond(outcome, slice)).toLocaleString("en")
 	const took = level => level === undefined ? "–" : Number((fastest / 1e6 * 10 ** (level * levels / decade)).toPrecision(2)) + " ms"
 	const [all, more, less] = answered.map(shares => shares[slice] === undefined ? "–" : Math.floor(shares[slice] * 100) + " %")
-	return `${seconds(sliceStart(slice))} – ${seconds(sliceStart(slice + 1))}: ${rate(ok)} ok, ${rate(fail)} fail and ${rate(info)} info per second; ` +
+	return `${seconds(sliceStart(slice))} – ${seconds(sliceStart(slice + 1))}: ${rate(ok)} ok, ${rate(fail)} failed and ${rate(info)} unknown per second; ` +
 		`latency p50 ${took(p50[slice])}, p99 ${took(p99[slice])}; availability ${all} (majority side ${more}, minority side ${less})`
 }
 

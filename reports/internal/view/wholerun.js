@@ -78,7 +78,7 @@ function call(i) {
 function describe(i) {
 	const lane = run.lanes.find(lane => i < lane.end), node = run.nodes[lane.node], error = run.errors[run.error[i]]
 	const end = outcomeOf(i) === info ? "?" : `${seconds(run.complete[i])} (${latency(i) / 1e6} ms)`
-	return `p${run.process[i]}${node && " on " + node}: ${call(i)}, ${["info", "ok", "fail"][outcomeOf(i)]}${error && ": " + error}, ${seconds(run.invoke[i])} – ${end}`
+	return `p${run.process[i]}${node && " on " + node}: ${call(i)}, ${["unknown", "ok", "failed"][outcomeOf(i)]}${error && ": " + error}, ${seconds(run.invoke[i])} – ${end}`
 }
 
 // --- Which operations are shown
@@ -306,15 +306,29 @@ function drawFaults() {
 	}
 }
 
-// drawStates shows what nodes were in.
+const electionMark = "leader ▸"
+
+// drawStates shows what nodes were in. States overlap, so each label takes the first free place above its bar.
 function drawStates() {
 	for (const {node, y} of rows.nodes) {
-		for (const state of run.states) {
-			const from = Math.max(x(state.from), gutter), length = Math.max(2, Math.min(x(state.to), width) - from)
-			if (state.node !== node || x(state.to) < gutter || from > width) continue
+		const bars = run.states.filter(state => state.node === node && x(state.to) >= gutter && x(state.from) <= width).map(state => {
+			const from = Math.max(x(state.from), gutter)
+			return {state, from, to: Math.max(from + 2, Math.min(x(state.to), width))}
+		})
+		bars.sort((a, b) => (b.to - b.from) - (a.to - a.from))
+		for (const {state, from, to} of bars) {
 			pen.fillStyle = paint(state.hue)
-			pen.fillRect(from, y + 12, length, 3)
-			if (pen.measureText(state.label).width < length - 6) write(state.label, from + 4, y + 6, "ink")
+			pen.fillRect(from, y + 12, to - from, 3)
+		}
+		const markLength = pen.measureText(electionMark).width
+		const taken = run.leaders.filter(leader => leader.node === node).map(({at}) => ({from: x(at) - markLength, to: x(at)}))
+		for (const {state, from, to} of bars.reverse()) { // A short bar has the least choice.
+			const length = pen.measureText(state.label).width + 6
+			const isFree = start => start >= from && start + length < to && taken.every(other => other.to <= start || start + length <= other.from)
+			const start = Math.min(...[from, ...taken.map(other => other.to)].filter(isFree))
+			if (start === Infinity) continue
+			taken.push({from: start, to: start + length})
+			write(state.label, start + 4, y + 6, "ink")
 		}
 	}
 }
@@ -330,7 +344,7 @@ function drawLeaders() {
 		pen.fillRect(from, rows.leaders, 1, 14)
 		pen.fillRect(from, rows.leaders + 13, Math.min(to, width) - from - 2, 1)
 		if (label) write(label, from + 4, rows.leaders + 7, "ink")
-		if (row && x(at) > gutter) write("leader ▸", x(at) - 1, row.y + 6, "ink", "right")
+		if (row && x(at) > gutter) write(electionMark, x(at) - 1, row.y + 6, "ink", "right")
 	})
 }
 

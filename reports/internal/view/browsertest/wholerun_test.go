@@ -107,7 +107,7 @@ func TestBareRun(t *testing.T) {
 		{"ArrowDown", "p5: read(x) = 8, ok, 0.003000 s – 0.010000 s (7 ms)"},
 		{"ArrowDown", "p5: read(x) = 8, ok, 0.003000 s – 0.010000 s (7 ms)"},
 		{"ArrowUp", "p2: write(x, 8), ok, 0.003000 s – 0.004000 s (1 ms)"},
-		{"ArrowUp", "p1: write(x, 7), info: time-out, 0.001000 s – ?"},
+		{"ArrowUp", "p1: write(x, 7), unknown: time-out, 0.001000 s – ?"},
 	} {
 		written(t, browser, step.key)
 		if told := chromium.Evaluate[string](t, browser, `document.querySelector("#whole-run [role=status]").textContent`); told != step.want {
@@ -120,6 +120,34 @@ func TestBareRun(t *testing.T) {
 	}
 	if requests, trouble := seen.All(); len(requests)+len(trouble) > 0 {
 		t.Errorf("the page asked for %q and caused %q", requests, trouble)
+	}
+}
+
+func TestLabelsOfANodeDoNotOverlap(t *testing.T) {
+	run := &history.Run{
+		Manifest: history.Manifest{Nodes: []string{"n1"}},
+		History:  history.History{Operations: []history.Operation{{Node: "n1", Kind: history.Read, Key: "x", Complete: 10 * s, Outcome: history.OK}}},
+	}
+	for i, detail := range []string{"2% fast via vDSO patch", "200ms behind via vDSO patch"} {
+		run.Events = append(run.Events, history.Event{
+			Time: s + time.Duration(i)*100*ms, Type: history.Inject, Fault: i + 1, Family: "clock", Shape: "one", Nodes: []string{"n1"}, Detail: detail,
+		})
+	}
+	run.Events = append(run.Events, history.Event{Time: 10 * s, Type: history.PhaseBegins, Phase: history.Done})
+	browser, _ := whole(t, view.Entry{Run: run})
+	written(t, browser, "+")
+	extents := chromium.Evaluate[map[string][2]float64](t, browser, `new Promise(done => {
+		const extents = {}, write = CanvasRenderingContext2D.prototype.fillText
+		CanvasRenderingContext2D.prototype.fillText = function(text, x, y) { extents[text] = [x, x + this.measureText(text).width] }
+		document.querySelector("#whole-run canvas").dispatchEvent(new KeyboardEvent("keydown", {key: "0"}))
+		requestAnimationFrame(() => requestAnimationFrame(() => {
+			CanvasRenderingContext2D.prototype.fillText = write
+			done(extents)
+		}))
+	})`)
+	fast, behind := extents["clock 2% fast"], extents["clock 200ms behind"]
+	if fast[1] == 0 || behind[1] == 0 || fast[0] < behind[1] && behind[0] < fast[1] {
+		t.Errorf("the labels are at %v", extents)
 	}
 }
 
