@@ -80,7 +80,7 @@ func TestClockErrorsDoNotAddUp(t *testing.T) {
 	const reordered = "p1 n1 write x 1 [20,21] ok; p2 n2 write x 2 [24,25] ok; final at 90; p1 n1 read x -> 1 [91,92] ok"
 	ahead := clockFault(1, "n1", 1, 2*time.Second)
 	checkCases(t, guaranteeing(history.LastWriterWins), map[string]verdictCase{
-		"twice ahead":      {Register, reordered, slices.Concat(ahead, clockFault(2, "n1", 5, 2*time.Second)), NotAsClaimed, `kept "last writer wins within 1s"`},
+		"twice ahead":      {Register, reordered, slices.Concat(ahead, clockFault(2, "n1", 5, 2*time.Second)), NotAsClaimed, `it would take "last writer wins within 1s"`},
 		"ahead and behind": {Register, reordered, slices.Concat(ahead, clockFault(2, "n2", 5, -time.Second)), AsClaimed, "not checked (last writer wins)"},
 	})
 }

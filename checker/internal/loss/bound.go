@@ -48,7 +48,7 @@ func beyondBound(edges Edges, bound, distance time.Duration) string {
 	case distance == history.Never:
 		return " that no fault can have destroyed"
 	}
-	return fmt.Sprintf(" more than %v from the start or end of any fault that can have caused that, and kept only a bound of %s", bound, sentence.Seconds(distance))
+	return fmt.Sprintf(" more than %v from the start or end of any fault that can have caused that (it would take a bound of %s to allow this)", bound, sentence.Seconds(distance))
 }
 
 // lostAlthoughSafe returns a violation if an update is lost that every serving replica still showed after a calm period

@@ -58,7 +58,7 @@ func (r *Report) LastWriterWins(ctx context.Context, tolerance time.Duration) La
 	}
 	if u := worst.update; u != nil {
 		clockErrors := clocks.Spread(0, u.Complete)
-		headline := fmt.Sprintf(`an update lost to one that had ended %s before it began, but the tolerance and the clock errors allow only %s (this run kept "%s within %v")`,
+		headline := fmt.Sprintf(`an update lost to one that had ended %s before it began, but the tolerance and the clock errors allow only %s (it would take "%s within %v" to allow this)`,
 			sentence.Seconds(worst.needs+clockErrors), sentence.Seconds(tolerance+clockErrors),
 			history.LastWriterWins, (worst.needs + time.Millisecond - 1).Truncate(time.Millisecond))
 		found.Violation = new(r.violation(anomaly.LostCommit, headline, only(u), worst.read))

@@ -46,7 +46,7 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 	b.Unexercised = "the needed nodes were never up and connected for longer than the bound, with requests being sent"
 	b.Detail = "the smallest bound that the run kept is " + sentence.Seconds(b.longest)
 	if b.Violation != nil {
-		b.Violation.Sentence += " The smallest bound that the run kept is " + sentence.Seconds(b.longest) + "."
+		b.Violation.Sentence += neededBound(b.longest)
 	} else if o := b.excused; o.Length() > 0 {
 		b.Detail = fmt.Sprintf("%s for %s from %s, which is excused because %s", b.excusedWhat, sentence.Seconds(o.Length()), sentence.Seconds(o.From), o.Excuse)
 	}

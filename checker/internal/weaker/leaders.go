@@ -39,7 +39,7 @@ func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) 
 	if i := slices.IndexFunc(certain, breaks); i >= 0 {
 		f.refute(j.twoLeaders(g, certain[i]))
 		if longest(certain).running > 0 {
-			f.Violation.Sentence += " The smallest bound that the run kept is " + sentence.Seconds(longest(possible).running) + "."
+			f.Violation.Sentence += neededBound(longest(possible).running)
 		}
 	} else if slices.ContainsFunc(possible, breaks) {
 		f.doubt(mayHaveOverlapped(longest(possible)))

@@ -31,6 +31,11 @@ const (
 
 func brokenName(g guarantee.Guarantee) anomaly.Name { return anomaly.Name(identity.Broken + g.Text) }
 
+// neededBound returns a sentence, to follow that of a violation, with the smallest bound under which the run passes.
+func neededBound(bound time.Duration) string {
+	return " It would take a bound of " + sentence.Seconds(bound) + " to allow this run."
+}
+
 // renamed returns a violation from package loss as one of the guarantee, or nil if there is none.
 func (j *judge) renamed(g guarantee.Guarantee, v *anomaly.Violation) *anomaly.Violation {
 	if v == nil {
