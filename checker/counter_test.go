@@ -258,7 +258,7 @@ func TestCheckCounter(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := Check(t.Context(), script.Parse(t, test.history), Counter, Options{})
+			result := checkWithWitnesses(t, script.Parse(t, test.history), Counter)
 			if result.Verdict != test.verdict || result.StaleReads.Certain != test.stale || result.LostCommits.Certain != test.lost {
 				t.Errorf("%s: %s, %d stale, %d lost", result.Verdict, result.Reason, result.StaleReads, result.LostCommits)
 			}

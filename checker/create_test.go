@@ -73,7 +73,7 @@ func TestCreateIfAbsent(t *testing.T) {
 				}
 			}
 			if want == Invalid {
-				v := Check(t.Context(), run, Register, Options{}).Violations[0]
+				v := checkWithWitnesses(t, run, Register).Violations[0]
 				if v.Anomaly != c.anomaly || !strings.Contains(v.Sentence, c.sentence) {
 					t.Errorf("got %s: %s", v.Anomaly, v.Sentence)
 				}

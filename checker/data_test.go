@@ -21,7 +21,7 @@ func checkScript(t *testing.T, m Model, text string, claim history.Claim, events
 	run.Manifest.Claim = claim
 	run.Events = append(run.Events, events...)
 	slices.SortStableFunc(run.Events, func(a, b history.Event) int { return int(a.Time - b.Time) })
-	return Check(t.Context(), run, m, Options{})
+	return checkWithWitnesses(t, run, m)
 }
 
 func promiseNamed(r Result, name string) Promise {

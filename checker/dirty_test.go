@@ -27,7 +27,7 @@ func TestDirtyReads(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			run := script.Parse(t, strings.ReplaceAll(test.history, ";", "\n"))
-			result := Check(t.Context(), run, Register, Options{})
+			result := checkWithWitnesses(t, run, Register)
 			if len(result.Violations) == 0 {
 				t.Fatalf("no violation: %s", result.Verdict)
 			}

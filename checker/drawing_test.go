@@ -69,6 +69,7 @@ func drawn(t *testing.T, run *history.Run, model Model) Result {
 	if _, err := os.Stat(path); (err == nil) != (result.Verdict == Invalid) {
 		t.Errorf("%s, and the drawing: %v", result.Verdict, err)
 	}
+	checkWithWitnesses(t, run, model)
 	return result
 }
 

@@ -100,7 +100,7 @@ func TestGuarantees(t *testing.T) {
 	for _, test := range guaranteeCases {
 		run := script.Parse(t, test.history)
 		run.Manifest.Claim.Guarantees = test.claim
-		result := Check(t.Context(), run, test.model, Options{})
+		result := checkWithWitnesses(t, run, test.model)
 		var verdicts []guarantees.Verdict
 		var reasons string
 		first := anomaly.Violation{}
@@ -180,7 +180,7 @@ func TestSessionGuaranteesAlone(t *testing.T) {
 		}
 		run := script.Parse(t, text.String())
 		run.Manifest.Claim.Guarantees = []string{test.claim}
-		if got := Check(t.Context(), run, test.model, Options{}).Guarantees[0]; got.Verdict != test.want {
+		if got := checkWithWitnesses(t, run, test.model).Guarantees[0]; got.Verdict != test.want {
 			t.Errorf("%s: got %+v, want %s", test.steps, got, test.want)
 		}
 	}
@@ -255,7 +255,7 @@ func TestGuaranteesOfComposed(t *testing.T) {
 	} {
 		run := script.Parse(t, stale)
 		run.Manifest.Claim.Guarantees = []string{"linearizable", "monotonic reads"}
-		result := Check(t.Context(), run, test.model, Options{})
+		result := checkWithWitnesses(t, run, test.model)
 		var verdicts []guarantees.Verdict
 		for _, g := range result.Guarantees {
 			verdicts = append(verdicts, g.Verdict)

@@ -49,7 +49,7 @@ func TestLinearizableWhenHealthy(t *testing.T) {
 		"a queue is not drained": {"p1 n1 enqueue q 1 [1,2] ok; p1 n1 enqueue q 2 [3,4] ok; p1 n1 dequeue q -> 1 [5,6] ok", TotalQueue, AsClaimed, "only before"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			result := Check(t.Context(), withHealthyPhase(bare(t, c.history)), c.model, Options{})
+			result := checkWithWitnesses(t, withHealthyPhase(bare(t, c.history)), c.model)
 			says := result.Caveats.String()
 			if v := result.Guarantees[0].Violation; v != nil {
 				says = v.Sentence

@@ -50,7 +50,7 @@ func TestCheckIDs(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := Check(t.Context(), script.Parse(t, test.history), IDs, Options{})
+			result := checkWithWitnesses(t, script.Parse(t, test.history), IDs)
 			if result.Verdict != test.verdict {
 				t.Errorf("%s: %s", result.Verdict, result.Reason)
 			}

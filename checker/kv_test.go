@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/witnesstest"
 )
 
 // kvScript reads lines of the form "PROCESS KIND INPUT OUTPUT", which run one after another, 10 ms apart. The output
@@ -68,7 +69,7 @@ func checkKVCases(t *testing.T, model checker.Model, cases map[string]kvCase) {
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			run := kvScript(t, c.script)
-			result := checker.Check(t.Context(), run, model, checker.Options{})
+			result := checkWithWitnesses(t, run, model)
 			if c.want == "" {
 				if result.Verdict != checker.Valid {
 					t.Fatalf("%s: %s %+v", result.Verdict, result.Reason, result.Violations)
@@ -174,30 +175,30 @@ func TestWatchAnomalies(t *testing.T) {
 	checkKVCases(t, checker.Watch, map[string]kvCase{
 		"valid":                           {script: events + `[[` + a + `],[` + bc + `,` + deleted + `],{"progress":9}]`},
 		"compaction":                      {script: events + `[[` + a + `],{"compacted":4}]` + fmt.Sprintf(silence, "1m")},
-		"missed":                          {events + `[[` + a + `],[` + deleted + `]]`, anomaly.MissedEvent, 3},
-		"duplicate":                       {events + `[[` + a + `],[` + a + `]]`, anomaly.DuplicateEvent, 2},
-		"out of order":                    {events + `[[` + bc + `],[` + a + `]]`, anomaly.EventOutOfOrder, 2},
-		"went back":                       {events + `[[` + bc + `,` + deleted + `],[` + a + `]]`, anomaly.EventWentBack, 2},
-		"split":                           {events + `[[` + a + `,["b",2,3]],[["c",3,3]]]`, anomaly.SplitTransaction, 2},
+		"missed":                          {events + `[[` + a + `],[` + deleted + `]]`, anomaly.MissedEvent, 4},
+		"duplicate":                       {events + `[[` + a + `],[` + a + `]]`, anomaly.DuplicateEvent, 3},
+		"out of order":                    {events + `[[` + bc + `],[` + a + `]]`, anomaly.EventOutOfOrder, 4},
+		"went back":                       {events + `[[` + bc + `,` + deleted + `],[` + a + `]]`, anomaly.EventWentBack, 4},
+		"split":                           {events + `[[` + a + `,["b",2,3]],[["c",3,3]]]`, anomaly.SplitTransaction, 3},
 		"half a transaction":              {events + `[[` + a + `,["b",2,3]]]`, anomaly.SplitTransaction, 3},
-		"overtaken":                       {events + `[{"progress":2},[` + a + `]]`, anomaly.EarlyProgress, 2},
+		"overtaken":                       {events + `[{"progress":2},[` + a + `]]`, anomaly.EarlyProgress, 3},
 		"progress for nothing":            {events + `[{"progress":2}]`, anomaly.EarlyProgress, 3},
-		"phantom":                         {events + `[[["a",7,2]]]`, anomaly.PhantomEvent, 1},
-		"phantom delete":                  {watched + `3 watch {"key":"b"} {"revision":4}` + "\n" + `3 watch-events {} [[["b",null,5]]]`, anomaly.PhantomEvent, 1},
-		"before its start":                {watched + `3 watch {"key":"a","revision":9} {"revision":4}` + "\n" + `3 watch-events {} [[` + deleted + `]]`, anomaly.EarlyEvent, 2},
+		"phantom":                         {events + `[[["a",7,2]]]`, anomaly.PhantomEvent, 2},
+		"phantom delete":                  {watched + `3 watch {"key":"b"} {"revision":4}` + "\n" + `3 watch-events {} [[["b",null,5]]]`, anomaly.PhantomEvent, 2},
+		"before its start":                {watched + `3 watch {"key":"a","revision":9} {"revision":4}` + "\n" + `3 watch-events {} [[` + deleted + `]]`, anomaly.EarlyEvent, 3},
 		"begins early":                    {script: watched + `3 watch {"key":"a"} {"revision":4}` + "\n" + `3 watch-events {} [[` + a + `],[` + deleted + `]]`},
-		"begins early, skips":             {watched + `3 watch {"prefix":""} {"revision":3}` + "\n" + `3 watch-events {} [[` + a + `],[` + deleted + `]]`, anomaly.MissedEvent, 3},
-		"returns to the past":             {watched + `3 watch {"key":"a"} {"revision":3}` + "\n" + `3 watch-events {} [[` + deleted + `],[` + a + `]]`, anomaly.EarlyEvent, 2},
+		"begins early, skips":             {watched + `3 watch {"prefix":""} {"revision":3}` + "\n" + `3 watch-events {} [[` + a + `],[` + deleted + `]]`, anomaly.MissedEvent, 4},
+		"returns to the past":             {watched + `3 watch {"key":"a"} {"revision":3}` + "\n" + `3 watch-events {} [[` + deleted + `],[` + a + `]]`, anomaly.EarlyEvent, 3},
 		"progress before it":              {watched + `3 watch {"key":"a","revision":9} {"revision":4}` + "\n" + `3 watch-events {} [{"progress":4}]`, anomaly.EarlyEvent, 2},
 		"slow":                            {script: events + `[[` + a + `]]` + fmt.Sprintf(silence, "9s")},
-		"stalled":                         {events + `[[` + a + `]]` + fmt.Sprintf(silence, "11s"), anomaly.WatchStalled, 5},
-		"the first event fixes the start": {watched + `3 watch {"prefix":""} {}` + "\n" + `3 watch-events {} [[` + a + `],[` + deleted + `]]`, anomaly.MissedEvent, 3},
-		"so does progress":                {watched + `3 watch {"prefix":""} {}` + "\n" + `3 watch-events {} [{"progress":2},[` + deleted + `]]`, anomaly.MissedEvent, 3},
-		"repeated last":                   {events + `[[` + a + `],[` + bc + `],[` + deleted + `],[` + a + `]]` + fmt.Sprintf(silence, "11s"), anomaly.DuplicateEvent, 2},
+		"stalled":                         {events + `[[` + a + `]]` + fmt.Sprintf(silence, "11s"), anomaly.WatchStalled, 6},
+		"the first event fixes the start": {watched + `3 watch {"prefix":""} {}` + "\n" + `3 watch-events {} [[` + a + `],[` + deleted + `]]`, anomaly.MissedEvent, 4},
+		"so does progress":                {watched + `3 watch {"prefix":""} {}` + "\n" + `3 watch-events {} [{"progress":2},[` + deleted + `]]`, anomaly.MissedEvent, 4},
+		"repeated last":                   {events + `[[` + a + `],[` + bc + `],[` + deleted + `],[` + a + `]]` + fmt.Sprintf(silence, "11s"), anomaly.DuplicateEvent, 3},
 		"an event reveals a put": {`2 watch {"key":"a"} {"revision":1}
 			1 put {"key":"a","value":1} ?
 			2 watch-events {} [[["a",1,2]]]
-			3 get {"key":"a"} {"revision":2}`, anomaly.WrongResult, 3},
+			3 get {"key":"a"} {"revision":2}`, anomaly.WrongResult, 4},
 		"coalesced without revisions": {`2 watch {"key":"a"} {}
 			1 put {"key":"a","value":1} {}
 			1 put {"key":"a","value":2} {}
@@ -225,12 +226,12 @@ func TestWatchAnomaliesWithoutRevisions(t *testing.T) {
 		"a delete twice":            {watch + a1 + del + events + `[[["a",1]],[["a",null]],[["a",null]]]`, anomaly.DuplicateEvent, 3},
 		"or another one":            {script: watch + a1 + del + `2 del {"key":"a"} {}` + "\n" + events + `[[["a",1]],[["a",null]],[["a",null]]]`},
 		"another key's put skipped": {watch + a1 + b3 + events + `[[["b",3]]]`, anomaly.MissedEvent, 4},
-		"a put between deletes":     {watch + a1 + del + a2 + del + events + `[[["a",1]],[["a",null]],[["a",null]]]`, anomaly.MissedEvent, 4},
+		"a put between deletes":     {watch + a1 + del + a2 + del + events + `[[["a",1]],[["a",null]],[["a",null]]]`, anomaly.MissedEvent, 5},
 		"a put that a read showed":  {watch + `2 put {"key":"a","value":1} ?` + "\n" + `3 get {"key":"a"} {"entries":[["a",1]]}` + "\n" + b3 + events + `[[["b",3]]]`, anomaly.MissedEvent, 5},
 		"a put that nobody saw":     {script: watch + `2 put {"key":"a","value":1} ?` + "\n" + b3 + events + `[[["b",3]]]`},
 		"a delete skipped":          {watch + a1 + del + a2 + events + `[[["a",1]],[["a",2]]]`, anomaly.MissedEvent, 4},
 		"an uncounted one":          {a1 + watch + `1 del {"key":"a"} {}` + "\n" + b3 + events + `[[["b",3]]]`, anomaly.MissedEvent, 5},
-		"one that a read showed":    {watch + a1 + `2 del {"key":"a"} ?` + "\n" + `3 get {"key":"a"} {}` + "\n" + a2 + events + `[[["a",1]],[["a",2]]]`, anomaly.MissedEvent, 5},
+		"one that a read showed":    {watch + a1 + `2 del {"key":"a"} ?` + "\n" + `3 get {"key":"a"} {}` + "\n" + a2 + events + `[[["a",1]],[["a",2]]]`, anomaly.MissedEvent, 6},
 		"the last one":              {a1 + watch + del + events + "[]" + silence, anomaly.MissedEvent, 5},
 		"split": {a1 + watch + `1 kv-txn {"then":[{"op":"put","key":"b","value":3},{"op":"del","key":"a"}]} {"succeeded":true,"steps":[{},{"count":1}]}` + "\n" + events + `[[["b",3]],[["a",null]]]`,
 			anomaly.SplitTransaction, 3},
@@ -267,4 +268,15 @@ func TestLeaseAnomalies(t *testing.T) {
 		"renewed long after its TTL":    {granted + "wait 1m\n" + renewed + there, anomaly.NoExpiry, 2},
 		"a key that nobody has granted": {there, anomaly.PhantomRead, 1},
 	})
+}
+
+// checkWithWitnesses checks a run, and fails the test unless each witness shows its violation when it is checked alone.
+func checkWithWitnesses(t *testing.T, run *history.Run, model checker.Model) checker.Result {
+	t.Helper()
+	result := checker.Check(t.Context(), run, model, checker.Options{})
+	witnesstest.Require(t, run, witnesstest.All(result.Violations, result.Guarantees), func(part *history.Run) []anomaly.Violation {
+		again := checker.Check(t.Context(), part, model, checker.Options{})
+		return witnesstest.All(again.Violations, again.Guarantees)
+	})
+	return result
 }

@@ -203,7 +203,7 @@ func TestKVAgreesWithBruteForce(t *testing.T) {
 			if !kvExplains(kvStore{}, operations, revisions, highest) {
 				want, invalid = checker.Invalid, invalid+1
 			}
-			result := checker.Check(t.Context(), &history.Run{History: history.History{Operations: operations}}, checker.KV, checker.Options{})
+			result := checkWithWitnesses(t, &history.Run{History: history.History{Operations: operations}}, checker.KV)
 			if result.Verdict != want {
 				t.Fatalf("seed %d: %s, want %s: %s %+v\n%s", seed, result.Verdict, want, result.Reason, result.Violations, describeKV(operations))
 			}
@@ -291,7 +291,7 @@ func TestWatchesAgreeWithTheirDefinition(t *testing.T) {
 		if !isRightStream(owed, query.Revision, batches) {
 			want, invalid = checker.Invalid, invalid+1
 		}
-		if result := checker.Check(t.Context(), &history.Run{History: history.History{Operations: operations}}, checker.Watch, checker.Options{}); result.Verdict != want {
+		if result := checkWithWitnesses(t, &history.Run{History: history.History{Operations: operations}}, checker.Watch); result.Verdict != want {
 			t.Fatalf("seed %d: %s, want %s: %s %+v\n%s%+v", seed, result.Verdict, want, result.Reason, result.Violations, describeKV(operations), batches)
 		}
 	}

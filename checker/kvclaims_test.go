@@ -46,7 +46,7 @@ func TestKVUnderWeakClaims(t *testing.T) {
 			if operations := run.History.Operations; operations[len(operations)-1].Invoke > time.Second {
 				run.Events = []history.Event{{Type: history.PhaseBegins, Phase: history.Final, Time: time.Second}}
 			}
-			result := checker.Check(t.Context(), run, checker.KV, checker.Options{})
+			result := checkWithWitnesses(t, run, checker.KV)
 			if result.AsClaimed != c.want || result.StaleReads.Certain != c.stale {
 				t.Errorf("%s with %s stale reads: %s %+v", result.AsClaimed, result.StaleReads, result.Why(), result.Violations)
 			}

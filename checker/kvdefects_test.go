@@ -253,7 +253,7 @@ func allowing(names []anomaly.Name) history.Claim {
 // checkAllowance fails unless a run passes when its defect is allowed. It reports whether the defect shows.
 func checkAllowance(t *testing.T, seed uint64, run *history.Run, model checker.Model, allow []anomaly.Name) (shows bool) {
 	t.Helper()
-	strict := checker.Check(t.Context(), run, model, checker.Options{})
+	strict := checkWithWitnesses(t, run, model)
 	run.Manifest.Claim = allowing(allow)
 	if result := checker.Check(t.Context(), run, model, checker.Options{}); result.AsClaimed != checker.AsClaimed {
 		sentences := xslices.Map(result.Violations, func(v anomaly.Violation) string { return fmt.Sprint("\n", v.Anomaly, ": ", v.Sentence) })

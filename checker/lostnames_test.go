@@ -47,7 +47,7 @@ func TestNamesOfLossesAndSplitBrains(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			run := bare(t, c.history)
 			run.Manifest.Claim = c.claim
-			result := Check(t.Context(), run, c.model, Options{})
+			result := checkWithWitnesses(t, run, c.model)
 			var names []string
 			for _, v := range result.Violations {
 				names = append(names, string(v.Anomaly))

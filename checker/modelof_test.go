@@ -200,6 +200,11 @@ func TestModelOf(t *testing.T) {
 				if got.Verdict != want || (len(got.Violations) > 0) != (want == Invalid) {
 					t.Fatalf("%q: %s (%s), want %s of\n%v", engine, got.Verdict, got.Reason, want, operations)
 				}
+				for _, v := range got.Violations {
+					if possibly(test.step, "", v.Witness) {
+						t.Fatalf("%q: the witness is a legal history:\n%v", engine, v.Witness)
+					}
+				}
 			}
 		}))
 	}

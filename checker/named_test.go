@@ -88,7 +88,7 @@ func TestNamedModels(t *testing.T) {
 		{"register", "p0 n1 write x -9223372036854775808 [0,1] ok; p1 n1 read x [2,3] ok; p0 n1 delete x [4,5] ok", Invalid, "p1 found no x"},
 	} {
 		model, _ := Named(test.model)
-		got := Check(t.Context(), bare(t, test.history), model, Options{})
+		got := checkWithWitnesses(t, bare(t, test.history), model)
 		if got.Verdict != test.verdict || !strings.Contains(explanation(got), test.says) {
 			t.Errorf("%s: %s\ngot  %s: %s\nwant %s: %s", test.model, test.history, got.Verdict, explanation(got), test.verdict, test.says)
 		}
@@ -113,7 +113,7 @@ func TestGuaranteesOfNamedModels(t *testing.T) {
 	} {
 		run := bare(t, test.history)
 		run.Manifest.Claim.Guarantees = []string{test.guarantee}
-		if got := Check(t.Context(), run, test.model, Options{}).Guarantees[0]; got.Verdict != test.want {
+		if got := checkWithWitnesses(t, run, test.model).Guarantees[0]; got.Verdict != test.want {
 			t.Errorf("%s: %+v, want %s", test.history, got, test.want)
 		}
 	}

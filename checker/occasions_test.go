@@ -17,7 +17,7 @@ func checkGuarantee(t *testing.T, model Model, guarantee, text string, events ..
 	run := script.Parse(t, strings.ReplaceAll(text, ";", "\n"))
 	run.Events = append(run.Events, events...)
 	run.Manifest.Claim = guaranteeing(guarantee)
-	return Check(t.Context(), run, model, Options{})
+	return checkWithWitnesses(t, run, model)
 }
 
 func TestUnknownTimeInAnOverlap(t *testing.T) {

@@ -265,7 +265,7 @@ func TestCheckQueue(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := Check(t.Context(), script.Parse(t, test.history), Queue, Options{})
+			result := checkWithWitnesses(t, script.Parse(t, test.history), Queue)
 			lost := test.queue.Lost
 			if test.verdict == Valid {
 				lost = counts.Bounds{}

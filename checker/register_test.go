@@ -457,7 +457,7 @@ func TestCheckRegister(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			run := script.Parse(t, test.history)
-			result := Check(t.Context(), run, Register, Options{})
+			result := checkWithWitnesses(t, run, Register)
 			if result.Verdict != test.verdict || result.StaleReads != (counts.Bounds{Certain: test.stale, Possible: test.stale + test.staleMore}) || result.LostCommits != (counts.Bounds{Certain: test.lost, Possible: test.lost + test.lostMore}) {
 				t.Errorf("%s, %s stale, %s lost; want %s, %d stale, %d lost", result.Verdict, result.StaleReads, result.LostCommits, test.verdict, test.stale, test.lost)
 			}

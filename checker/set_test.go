@@ -168,7 +168,7 @@ func TestCheckSet(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := Check(t.Context(), script.Parse(t, test.history), Set, Options{})
+			result := checkWithWitnesses(t, script.Parse(t, test.history), Set)
 			if result.Verdict != test.verdict || result.StaleReads != (counts.Bounds{Certain: test.stale, Possible: test.stale}) || result.LostCommits != (counts.Bounds{Certain: test.set.Lost, Possible: test.set.Lost}) {
 				t.Errorf("%s: %s, %s stale, %s lost", result.Verdict, result.Reason, result.StaleReads, result.LostCommits)
 			}

@@ -104,7 +104,7 @@ func TestStaleness(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := Check(t.Context(), script.Parse(t, test.history), Register, Options{})
+			result := checkWithWitnesses(t, script.Parse(t, test.history), Register)
 			if result.StaleReads != test.stale || result.LostCommits != test.lost {
 				t.Errorf("stale %s, lost %s; want %s and %s", result.StaleReads, result.LostCommits, test.stale, test.lost)
 			}

@@ -113,7 +113,7 @@ func TestAllowedAnomalyWithRepeatedValuesIsNoPass(t *testing.T) {
 		{history.Claim{Allow: []string{string(anomaly.GSingle.InRealTime())}}, Undecided},
 	} {
 		run.Manifest.Claim = test.claim
-		if r := Check(t.Context(), run, Transactions, Options{}); r.AsClaimed != test.want {
+		if r := checkWithWitnesses(t, run, Transactions); r.AsClaimed != test.want {
 			t.Errorf("%+v: %s (%s), want %s", test.claim, r.AsClaimed, r.Reason, test.want)
 		}
 	}

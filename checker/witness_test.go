@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +14,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/checker/internal/simulate"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/witnesstest"
 )
 
 // scattered returns n overlapping operations, each of its own process, that fill describes.
@@ -98,7 +101,7 @@ func isRecorded(v anomaly.Violation, index int, operations []history.Operation) 
 	})
 }
 
-func TestWitnessesAreRecordedOperations(t *testing.T) {
+func TestWitnessesAreRecordedOperationsAndEnough(t *testing.T) {
 	bank := BankRules{Accounts: 3, Balances: []int64{9, 4, 0}}
 	increments := func(r *rand.Rand) []history.Operation { return drawCounter(r, []int64{1, 2}) }
 	for i, test := range []struct {
@@ -136,7 +139,7 @@ func TestWitnessesAreRecordedOperations(t *testing.T) {
 			checked := 0
 			for seed := range uint64(150) {
 				operations := test.draw(rand.New(rand.NewPCG(seed, 21)))
-				result := Check(t.Context(), &history.Run{History: history.History{Operations: operations}}, test.model, Options{})
+				result := checkWithWitnesses(t, &history.Run{History: history.History{Operations: operations}}, test.model)
 				for _, v := range result.Violations {
 					for index := range v.Witness {
 						checked++
@@ -148,6 +151,73 @@ func TestWitnessesAreRecordedOperations(t *testing.T) {
 			}
 			if checked == 0 {
 				t.Error("no history had a witness")
+			}
+		})
+	}
+}
+
+// checkWithWitnesses checks a run, and fails the test unless each witness shows its violation when it is checked alone.
+func checkWithWitnesses(t *testing.T, run *history.Run, model Model) Result {
+	t.Helper()
+	result := Check(t.Context(), run, model, Options{})
+	witnesstest.Require(t, run, witnesstest.All(result.Violations, result.Guarantees), func(part *history.Run) []anomaly.Violation {
+		again := Check(t.Context(), part, model, Options{})
+		return witnesstest.All(again.Violations, again.Guarantees)
+	})
+	return result
+}
+
+func TestWitnessHasWhatItRestsOn(t *testing.T) {
+	const lost = "p3 n2 write x 2 [13,14] ok; final at 90; p9 n1 read x -> 1 [91,92] ok;"
+	for name, c := range map[string]struct {
+		model              Model
+		guarantee, history string
+		want               []string
+		says               string
+	}{
+		"the read that ended an unknown write": {
+			Register, history.LastWriterWins, lost + "p1 n1 write x 1 [1,2] info; p2 n1 read x -> 1 [3,4] ok; p2 n1 read x -> 1 [5,6] ok",
+			[]string{"write 1", "read -> 1", "write 2", "read -> 1"}, "p2 saw x = 1 via n1 at 4.000 s",
+		},
+		"the failed swap that ended it": {
+			Register, history.LastWriterWins, lost + "p1 n1 write x 1 [1,2] info; p2 n1 cas x 7 8 -> 1 [3,4] fail",
+			[]string{"write 1", "cas 7 8 -> 1", "write 2", "read -> 1"}, `it would take "last writer wins within 9s" to allow this`,
+		},
+		"no read after an acknowledged write": {
+			Register, history.LastWriterWins, lost + "p1 n1 write x 1 [1,2] ok; p2 n1 read x -> 1 [3,4] ok",
+			[]string{"write 1", "write 2", "read -> 1"}, "11.000 s before it began",
+		},
+		"the increments that a read lacks": {
+			Counter, "stale by at most 1s", "p1 n1 increment c 1 [1,2] ok; p1 n1 increment c 1 [3,4] ok; p2 n2 read c -> 1 [8,9] ok; p1 n1 increment c 1 [10,11] ok",
+			[]string{"increment 1", "increment 1", "read -> 1"}, "lacks 1",
+		},
+		"the page that lacks an entry": {
+			Log, history.LastWriterWins, `p1 n1 append l 10 -> 0 [1,2] ok; p1 n1 append l 11 -> 1 [3,4] ok; p1 n1 append l 12 -> 2 [5,6] ok; final at 90
+				p2 n2 read-log l 0 1 -> 0 10 [91,92] ok; p2 n2 read-log l 1 1 -> 2 12 [93,94] ok; p2 n2 read-log l 3 1 [95,96] ok`,
+			[]string{"append 11 -> 1", "read-log 1 1"}, "without 11 via n2 at 94.000 s",
+		},
+		"both effects of a job": {
+			Set, "exactly once", "p1 n1 add s 1 [1,2] ok; p1 n1 add s 2 [3,4] ok; final at 90; p2 n1 read-all s -> 1 2 1 [91,92] ok",
+			[]string{"add 1", "read-all -> 1 1"}, "done twice",
+		},
+		"a late release": {
+			Lock, "lock lease of 5s", "p1 n1 acquire l [1,2] ok; p2 n2 acquire l [10,11] ok; p1 n1 release l [11.5,12] ok; p3 n3 acquire l [12.5,13] ok; p2 n2 release l [14,15] ok",
+			[]string{"acquire", "release", "acquire", "release"}, "p1 released lock l via n1 at 12.000 s, after its own lease had ended",
+		},
+		"no late release before the first holder": {
+			Lock, "lock lease of 5s", "p1 n1 acquire l [1,2] ok; p1 n1 release l [8,9] ok; p2 n2 acquire l [10,11] ok; p3 n3 acquire l [12.5,13] ok; p2 n2 release l [14,15] ok",
+			[]string{"acquire", "acquire", "release"}, "until at least 14.000 s.",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			result := checkScript(t, c.model, c.history, guaranteeing(c.guarantee))
+			all := witnesstest.All(result.Violations, result.Guarantees)
+			if len(all) == 0 {
+				t.Fatal("no violation")
+			}
+			v := all[len(all)-1]
+			if got := xslices.Map(v.Witness, script.Brief); !slices.Equal(got, c.want) || !strings.Contains(v.Sentence, c.says) {
+				t.Errorf("got %q: %s\nwant %q: %s", got, v.Sentence, c.want, c.says)
 			}
 		})
 	}

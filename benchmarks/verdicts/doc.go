@@ -3,6 +3,7 @@
 // Each cell of the matrix is a whole trial in virtual time, with one defect, one workload and one claim. Its
 // expected verdict and counts follow from the store's record and the rules in the manual, never from the checker.
 // Where clients may be unable to tell what happened, a cell accepts each verdict that the rules permit.
+// Each witness is also checked alone, by package witnesstest.
 //
 // TestServices has the cells for elections, jobs and leases, TestStatusAccepted those for jobs over HTTP, TestProbes those for
 // answers that lack fields, TestScenarios those for Play, and TestAvailability those for failovers and partial service.

@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/verdict/witnesstest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -125,6 +127,7 @@ func (c cell) run(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	checkWitnesses(t, workload, run, result)
 	truth := s.truth(c.workload)
 	if c.workload.has(c.claim.needs) {
 		c.checkVerdict(t, truth, result)
@@ -138,6 +141,15 @@ func (c cell) run(t *testing.T) {
 	if t.Failed() {
 		t.Log(harness.Summary(run, result))
 	}
+}
+
+// checkWitnesses requires that each witness shows its violation when it is checked alone.
+func checkWitnesses(t *testing.T, workload harness.Workload, run *history.Run, result checker.Result) {
+	t.Helper()
+	witnesstest.Require(t, run, witnesstest.All(result.Violations, result.Guarantees), func(part *history.Run) []anomaly.Violation {
+		again := workload.Check(t.Context(), part, checker.Options{})
+		return witnesstest.All(again.Violations, again.Guarantees)
+	})
 }
 
 func (c cell) checkVerdict(t *testing.T, truth truth, result checker.Result) {

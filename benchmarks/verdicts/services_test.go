@@ -87,7 +87,7 @@ var serviceCells = map[string]serviceCell{
 	"lease not declared":  {service{lease: time.Second}, "lock", "", "", fail, "claim its lease"},
 	"lease is shorter":    {service{lease: time.Second}, "lock", "lock lease of 3s", "", fail, "held twice"},
 	"lease is longer":     {service{lease: time.Hour}, "lock", "lock lease of 1s", "", pass, "Check that locks expire"},
-	"late release":        {service{lease: time.Second, anyRelease: true}, "lock", "lock lease of 1s", "", fail, "held twice"},
+	"late release":        {service{lease: time.Second, anyRelease: true}, "lock", "lock lease of 1s", "", fail, "after its own lease had ended"},
 	"late release, later": {service{lease: 7 * time.Second, anyRelease: true}, "lock", "lock lease of 7s", "", fail, "held twice"},
 }
 
@@ -111,6 +111,9 @@ func wantVerdict(t *testing.T, trial harness.Trial, want checker.Conformance, sa
 	run, result, err := harness.Run(t.Context(), trial)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if trial.Workload != nil {
+		checkWitnesses(t, trial.Workload, run, result)
 	}
 	text := strings.Join(strings.Fields(harness.Summary(run, result)), " ")
 	if result.AsClaimed != want || !strings.Contains(text, says) {

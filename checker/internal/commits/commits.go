@@ -300,6 +300,9 @@ func (t *transaction) candidate(name anomaly.Name, text func(sentence.Teller) st
 			return court.Linearizable[int64](ctx, memory, steps)
 		},
 	}
+	if name == anomaly.Undecided { // The deadline runs from the end of the call.
+		c.Told = concerned
+	}
 	c.WitnessTold(recorded)
 	return c
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/witnesstest"
 )
 
 // forSeeds calls compare with each seed, until a few have shown a disagreement. The definitions are slow, so it
@@ -103,7 +104,7 @@ func TestGuaranteesAgreeWithDefinitions(t *testing.T) {
 		t.Run(guarantee, func(t *testing.T) {
 			forSeeds(t, func(seed uint64) string {
 				s, claim := drawForGuarantees(seed), history.Claim{Guarantees: []string{guarantee}}
-				result, want := checker.Check(t.Context(), s.run(claim), s.model(), checker.Options{}), holds(s)
+				result, want := checkWithWitnesses(t, s.run(claim), s.model()), holds(s)
 				if s.versioned && guarantee == history.Sequential && strings.Contains(result.Guarantees[0].Reason, "could not be matched") {
 					return "" // a documented limit
 				}
@@ -137,7 +138,7 @@ func TestSessionGuaranteesAgreeWithDefinitions(t *testing.T) {
 					}
 				}
 				s := drawForGuarantees(seed)
-				result := checker.Check(t.Context(), s.run(claim), s.model(), checker.Options{})
+				result := checkWithWitnesses(t, s.run(claim), s.model())
 				if problem := compareSessions(s, claim.Guarantees, result); problem != "" {
 					return problem + describe(s, claim, result)
 				}
@@ -210,7 +211,7 @@ func TestConvergenceAgreesWithDefinition(t *testing.T) {
 			registers = true
 		}
 		claim := history.Claim{Guarantees: []string{history.Converges, "converges within 2ns"}}
-		result := checker.Check(t.Context(), s.run(claim), model, checker.Options{})
+		result := checkWithWitnesses(t, s.run(claim), model)
 		compared := s.somePair(func(a, b operation) bool {
 			updated := s.some(func(o operation) bool {
 				newVersion := s.versioned && acknowledged(o) && s.isUpdate(o)
@@ -292,7 +293,7 @@ func admitted(claim history.Claim, name anomaly.Name) bool {
 // compareNames checks one history under one claim against the definitions.
 func compareNames(t *testing.T, model checker.Model, s sample, f findings, claim history.Claim) string {
 	t.Helper()
-	result := checker.Check(t.Context(), s.run(claim), model, checker.Options{})
+	result := checkWithWitnesses(t, s.run(claim), model)
 	for _, v := range result.Violations {
 		if v.Anomaly == anomaly.Diverged && s.finalReadsDiffer() {
 			continue
@@ -363,7 +364,7 @@ func TestDefectiveSystemsAgreeWithAllowances(t *testing.T) {
 				defect := random.defects[0]
 				random.defects = random.defects[:1]
 				s, claim := system.draw(random, 60), history.Claim{Allow: []string{string(defect)}}
-				result := checker.Check(t.Context(), s.run(claim), system.model, checker.Options{})
+				result := checkWithWitnesses(t, s.run(claim), system.model)
 				if result.AsClaimed == checker.NotAsClaimed || result.KeysUnknown > 0 {
 					return fmt.Sprintf("the system has only the defect %q%s", defect, describe(s, claim, result))
 				}
@@ -385,10 +386,21 @@ func TestRegistersThatOnlyLoseHaveNoStaleReads(t *testing.T) {
 		if s.versioned { // its name for a double swap
 			claim.Allow[1] = "disorder"
 		}
-		result := checker.Check(t.Context(), s.run(claim), s.model(), checker.Options{})
+		result := checkWithWitnesses(t, s.run(claim), s.model())
 		if result.AsClaimed == checker.NotAsClaimed || result.StaleReads.Certain > 0 {
 			return fmt.Sprintf("%s stale reads%s", result.StaleReads, describe(s, claim, result))
 		}
 		return ""
 	})
+}
+
+// checkWithWitnesses checks a run, and fails the test unless each witness shows its violation when it is checked alone.
+func checkWithWitnesses(t *testing.T, run *history.Run, model checker.Model) checker.Result {
+	t.Helper()
+	result := checker.Check(t.Context(), run, model, checker.Options{})
+	witnesstest.Require(t, run, witnesstest.All(result.Violations, result.Guarantees), func(part *history.Run) []anomaly.Violation {
+		again := checker.Check(t.Context(), part, model, checker.Options{})
+		return witnesstest.All(again.Violations, again.Guarantees)
+	})
+	return result
 }

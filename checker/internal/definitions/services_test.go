@@ -23,7 +23,7 @@ func at(second int) time.Duration { return time.Duration(second) * time.Second }
 func checkClaim(t *testing.T, run *history.Run, model checker.Model, guarantee string) checker.Result {
 	slices.SortStableFunc(run.Events, func(a, b history.Event) int { return cmp.Compare(a.Time, b.Time) })
 	run.Manifest.Claim = history.Claim{Guarantees: []string{guarantee}}
-	return checker.Check(t.Context(), run, model, checker.Options{})
+	return checkWithWitnesses(t, run, model)
 }
 
 // drawLeaders returns spans that cover whole seconds, and a pause of one node.

@@ -34,7 +34,7 @@ func (o *op) span() span {
 	if o.Outcome == history.OK {
 		s.until = o.Complete
 	}
-	if o.revealer != nil {
+	if o.revealer.Operation != nil {
 		s.until = min(s.until, o.revealer.Complete)
 	}
 	return s
@@ -48,7 +48,7 @@ func (o *op) spanEvidence() []part {
 	case o.Outcome == history.OK && o.span().until == o.Complete:
 		return []part{whole(o.Operation)}
 	}
-	return []part{whole(o.Operation), whole(o.revealer)}
+	return []part{whole(o.Operation), o.revealer}
 }
 
 // An effect is a change that certainly happened, whether or not its revision is known.
@@ -58,13 +58,14 @@ type effect struct {
 	by *op
 	// removed is set if by has only shown the key to be absent after this put. Some delete must have come between them.
 	removed *effect
+	remover *op // the first that can have been that delete
 }
 
 func (e *effect) evidence() []part {
 	if e.removed == nil {
 		return e.by.spanEvidence()
 	}
-	return append(e.removed.evidence(), e.by.spanEvidence()...)
+	return slices.Concat(e.removed.evidence(), e.remover.spanEvidence(), e.by.spanEvidence())
 }
 
 // listEffects finds the effects, and the last op that saw each value.
@@ -145,6 +146,6 @@ func (s *store) addRemoval(put *effect, absent *op) {
 	between := span{from: put.from, until: absent.span().until}
 	if first := xslices.Find(s.deleters[put.Key], func(o *op) bool { return o.span().overlaps(between) }); first != nil {
 		between.from = max(between.from, first.Invoke)
-		s.effects = append(s.effects, &effect{Entry: kv.Entry{Key: put.Key, Deleted: true}, span: between, by: absent, removed: put})
+		s.effects = append(s.effects, &effect{Entry: kv.Entry{Key: put.Key, Deleted: true}, span: between, by: absent, removed: put, remover: first})
 	}
 }

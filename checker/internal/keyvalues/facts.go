@@ -29,7 +29,7 @@ func (c change) evidence() []part {
 	case c.by.reported:
 		return []part{whole(c.by.Operation)}
 	}
-	return []part{whole(c.by.Operation), whole(c.by.revealer)}
+	return []part{whole(c.by.Operation), c.by.revealer}
 }
 
 func compareEntries(a, b kv.Entry) int {
@@ -74,12 +74,13 @@ func (s *store) learnFromPoll(watch *stream, o *history.Operation, deletes map[k
 	for i, batch := range poll.Batches {
 		if !watch.begun && watch.start == 0 && batch.Progress != 0 {
 			watch.begun, watch.begins = true, batch.Progress+1
+			watch.beginning = part{o, i}
 		}
 		for _, event := range batch.Events {
 			watch.unrevisioned = watch.unrevisioned || event.Revision == 0
 			if !watch.begun && watch.query.Revision == 0 && event.Revision != 0 {
 				// A server may report its revision after it has registered the watch, as etcd does.
-				watch.begins = event.Revision
+				watch.begins, watch.beginning = event.Revision, part{o, i}
 			}
 			watch.begun = true
 			if !event.Deleted {
@@ -121,15 +122,15 @@ func (s *store) observe(e kv.Entry, observer part, phantom anomaly.Name) bool {
 		}
 	default:
 		reveals := o.revision == 0 && e.Revision != 0
-		if reveals || !o.reported && (e.Revision != 0 || o.revision == 0) && (o.revealer == nil || observer.Complete < o.revealer.Complete) {
-			o.revealer = observer.Operation
+		if reveals || !o.reported && (e.Revision != 0 || o.revision == 0) && (o.revealer.Operation == nil || observer.Complete < o.revealer.Complete) {
+			o.revealer = observer
 		}
 		o.decided, o.succeeded, o.revision = true, p.succeeded, cmp.Or(o.revision, e.Revision)
 		return true
 	}
 	if s.wants(phantom) {
 		text := fmt.Sprintf("%s returned %s, but %s", s.named(observer.Operation), kvop.EntryText(e), problem)
-		s.report(phantom, text, observer, whole(o.Operation), whole(o.revealer))
+		s.report(phantom, text, observer, whole(o.Operation), o.revealer)
 	}
 	return false
 }

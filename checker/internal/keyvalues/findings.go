@@ -22,6 +22,7 @@ type findings struct {
 	violations []anomaly.Violation
 	first      time.Duration
 	counts     map[anomaly.Name]int
+	streams    []*stream
 }
 
 func newFindings(run *history.Run, name string) findings {
@@ -47,6 +48,8 @@ func (f *findings) report(name anomaly.Name, text string, parts ...part) {
 	operations := xslices.DistinctPointers(xslices.Map(parts, func(p part) *history.Operation { return p.Operation })...)
 	slices.SortStableFunc(operations, history.ByInvocation)
 	faults := sentence.Faults(f.run, sentence.SpanOf(operations...), sentence.Nodes(operations...)...)
+	operations = xslices.Distinct(append(f.watchesOf(operations), operations...))
+	slices.SortStableFunc(operations, history.ByInvocation)
 	v := anomaly.Violation{Anomaly: name, Sentence: text + faults + ".", Circumstances: faults}
 	for i, o := range operations {
 		shown := *o
@@ -58,6 +61,16 @@ func (f *findings) report(name anomaly.Name, text string, parts ...part) {
 		v.Witness = append(v.Witness, shown)
 	}
 	f.add(v)
+}
+
+// watchesOf returns the operations that opened the streams of the polls among some operations.
+func (f *findings) watchesOf(operations []*history.Operation) (opened []*history.Operation) {
+	for _, watch := range f.streams {
+		if slices.ContainsFunc(watch.polls, func(poll *history.Operation) bool { return slices.Contains(operations, poll) }) {
+			opened = append(opened, watch.opened)
+		}
+	}
+	return opened
 }
 
 func (f *findings) add(v anomaly.Violation) {

@@ -69,7 +69,7 @@ func (w *watcher) lacks(read *op) (name anomaly.Name, parts []part, text string)
 			continue // it has arrived, and checkOrder has looked at its place
 		}
 		if last, seen := w.last[key]; seen && w.supersedes(now, read, last.Entry) {
-			return anomaly.WatchStalled, []part{last.part}, "stopped at " + kvop.EntryText(last.Entry) + " and never delivered " + kvop.EntryText(now)
+			return anomaly.WatchStalled, w.evidence(last), "stopped at " + kvop.EntryText(last.Entry) + " and never delivered " + kvop.EntryText(now)
 		} else if by := w.puts[now.Value].by; !seen && !now.Deleted && by != nil && w.owes(change{Entry: kv.Entry{Key: key, Revision: by.revision}, by: by}) {
 			return anomaly.WatchStalled, []part{whole(by.Operation)}, "never delivered " + kvop.EntryText(now)
 		}
@@ -78,7 +78,7 @@ func (w *watcher) lacks(read *op) (name anomaly.Name, parts []part, text string)
 		for c := range w.undelivered(math.MaxInt64) {
 			known := c.Revision <= read.revision || c.by != nil && c.by.Outcome == history.OK && c.by.Complete < read.Invoke
 			if known && c.Revision > max(w.highest.Revision, w.progress.Revision) {
-				return anomaly.MissedEvent, c.evidence(), "never delivered " + kvop.EntryText(c.Entry)
+				return anomaly.MissedEvent, w.owedEvidence(c), "never delivered " + kvop.EntryText(c.Entry)
 			}
 		}
 	}

@@ -27,7 +27,7 @@ type op struct {
 	// decided means that the op certainly ran, and succeeded says which branch. For an unknown outcome, that is
 	// revealed by the operation in revealer.
 	decided, succeeded bool
-	revealer           *history.Operation
+	revealer           part
 	revision           int64 // reported or revealed; 0 if unknown
 	reported           bool  // the op's own output has the revision
 	refuted            bool  // it returned what no state explains, which has been reported
@@ -79,6 +79,7 @@ type stream struct {
 
 	begun        bool  // learn has seen its first event or progress notification
 	begins       int64 // the revision that this gives a watch from now; 0 if none
+	beginning    part  // the batch that shows begins
 	unrevisioned bool  // some of its events have no revision
 }
 
@@ -86,12 +87,11 @@ type stream struct {
 type store struct {
 	claim policy.Policy
 	findings
-	parser  kvop.PollParser
-	ops     []*op // by invocation, without those that failed
-	puts    map[int64]put
-	keys    []string // that any step may have written, sorted
-	streams []*stream
-	used    kvop.Features // by acknowledged operations
+	parser kvop.PollParser
+	ops    []*op // by invocation, without those that failed
+	puts   map[int64]put
+	keys   []string      // that any step may have written, sorted
+	used   kvop.Features // by acknowledged operations
 
 	// unwatched is why some events cannot be checked, which does not prevent checking the rest.
 	unwatched error

@@ -73,7 +73,7 @@ func (w *watcher) receiveValue(d delivery) {
 			return // it has been reported as a phantom
 		}
 		if earlier := w.first[change]; earlier != nil {
-			w.violation(anomaly.DuplicateEvent, []part{earlier.part, d.part}, "delivered %s twice", kvop.EntryText(d.Entry))
+			w.violation(anomaly.DuplicateEvent, append(w.evidence(d), earlier.part), "delivered %s twice", kvop.EntryText(d.Entry))
 			return
 		}
 		e.span, e.by, e.identified, e.ordered = p.by.span(), p.by, true, true
@@ -130,8 +130,23 @@ func (w *watcher) disorder(earlier, e *event, why string, evidence ...part) {
 	if earlier.Key == e.Key {
 		name = anomaly.EventWentBack
 	}
-	w.violation(name, slices.Concat(evidence, e.by.spanEvidence(), earlier.by.spanEvidence(), []part{earlier.part, e.part}),
+	w.violation(name, slices.Concat(evidence, w.placeEvidence(e), w.placeEvidence(earlier)),
 		"delivered %s after %s, %s", kvop.EntryText(e.Entry), kvop.EntryText(earlier.Entry), why)
+}
+
+// placeEvidence returns the operations that show when an event's change happened. Deletes look alike, so for one of
+// those that includes the put that the stream had delivered before it.
+func (w *watcher) placeEvidence(e *event) []part {
+	parts := append(e.by.spanEvidence(), e.part)
+	if !e.Deleted {
+		return parts
+	}
+	for _, earlier := range slices.Backward(w.events[:e.index]) {
+		if !earlier.Deleted {
+			return append(parts, w.placeEvidence(earlier)...)
+		}
+	}
+	return parts
 }
 
 func (w *watcher) followsInTime(e *event, all, ofKey latest) bool {
@@ -140,7 +155,7 @@ func (w *watcher) followsInTime(e *event, all, ofKey latest) bool {
 	case newer != nil:
 		w.disorder(newer, e, "which happened later")
 	case read != nil && ofKey.current.precedes(e.span):
-		w.violation(anomaly.StaleRead, slices.Concat(e.by.spanEvidence(), ofKey.current.by.spanEvidence(), []part{e.part, whole(read.Operation)}),
+		w.violation(anomaly.StaleRead, slices.Concat(e.by.spanEvidence(), ofKey.current.by.spanEvidence(), []part{ofKey.current.part, e.part, whole(read.Operation)}),
 			"delivered %s, but %s still found the older %s", kvop.EntryText(e.Entry), w.named(read.Operation), kvop.EntryText(ofKey.current.Entry))
 	case read != nil:
 		w.disorder(ofKey.current, e, "which "+w.named(read.Operation)+" found after both", whole(read.Operation))
@@ -214,8 +229,11 @@ func (w *watcher) checkSkipped(all latest, byKey map[string]latest) {
 		return
 	}
 	begins, earliest := history.Never, w.opened.Complete // a watch may begin early, but must then go on from there
+	var oldest *event
 	for _, e := range w.events {
-		begins = min(begins, e.until)
+		if e.until < begins {
+			begins, oldest = e.until, e
+		}
 		if e.by != nil {
 			earliest = min(earliest, e.from)
 		}
@@ -234,6 +252,13 @@ func (w *watcher) checkSkipped(all latest, byKey map[string]latest) {
 			continue
 		}
 		ofKey, parts := byKey[c.Key], c.evidence()
+		switch { // Only an earlier event shows that the watch owes a change from before it was opened.
+		case w.owesSpan(c.span):
+		case c.from > begins:
+			parts = append(parts, w.placeEvidence(oldest)...)
+		default:
+			parts = append(parts, w.first[c.removed.Entry].part)
+		}
 		later := cmp.Or(ofKey.after(c.span), all.after(c.span))
 		if read := w.seenAfter(ofKey, c.span); later == nil && read != nil && !ofKey.current.precedes(c.span) {
 			later, parts = ofKey.current, append(parts, whole(read.Operation))
@@ -242,7 +267,7 @@ func (w *watcher) checkSkipped(all latest, byKey map[string]latest) {
 			w.unreached = append(w.unreached, c)
 		} else if name := w.overtaken(later.Key == c.Key); !reported[name] {
 			reported[name] = true
-			w.violation(name, slices.Concat(parts, later.by.spanEvidence(), []part{later.part}), "delivered %s, but not %s, which happened earlier", kvop.EntryText(later.Entry), kvop.EntryText(c.Entry))
+			w.violation(name, append(parts, w.placeEvidence(later)...), "delivered %s, but not %s, which happened earlier", kvop.EntryText(later.Entry), kvop.EntryText(c.Entry))
 		}
 	}
 }

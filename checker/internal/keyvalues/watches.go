@@ -80,6 +80,28 @@ func (w *watcher) violation(name anomaly.Name, parts []part, format string, argu
 	}
 }
 
+// evidence returns the batches of some deliveries, and the updates that their events report.
+func (w *watcher) evidence(deliveries ...delivery) (parts []part) {
+	for _, d := range deliveries {
+		parts = append(parts, d.part)
+		if by := w.updateOf(d.Entry); by != nil {
+			parts = append(parts, whole(by.Operation))
+		}
+	}
+	return parts
+}
+
+// updateOf returns the update that an event reports, or nil if that is not known.
+func (w *watcher) updateOf(event kv.Entry) *op {
+	if i, known := w.findChange(event.Key, event.Revision); known {
+		return w.changes[i].by
+	}
+	if p := w.puts[event.Value]; !event.Deleted && p.key == event.Key {
+		return p.by
+	}
+	return nil
+}
+
 func (w *watcher) receive(batch kv.Batch, in part) {
 	for _, event := range batch.Events {
 		d := delivery{event, in}
@@ -88,7 +110,7 @@ func (w *watcher) receive(batch kv.Batch, in part) {
 		case !kvop.Matches(w.query, event.Key):
 			w.violation(anomaly.PhantomEvent, []part{in}, "delivered %s, which is not among its keys", kvop.EntryText(event))
 		case event.Revision != 0 && event.Revision < min(w.start, w.owedFrom()):
-			w.violation(anomaly.EarlyEvent, []part{in}, "starts at revision %d, but delivered %s", w.owedFrom(), kvop.EntryText(event))
+			w.violation(anomaly.EarlyEvent, append(w.evidence(d), w.beginning), "starts at revision %d, but delivered %s", w.owedFrom(), kvop.EntryText(event))
 		case w.unrevisioned:
 			w.receiveValue(d)
 		default:
@@ -106,7 +128,7 @@ func (w *watcher) receive(batch kv.Batch, in part) {
 		if w.progress.Revision > earlier.Revision {
 			earlier = w.progress
 		}
-		w.violation(anomaly.EarlyEvent, []part{earlier.part, in}, "had reached revision %d, but reported progress to %d, from which a client would resume too early", reached, batch.Progress)
+		w.violation(anomaly.EarlyEvent, append(w.evidence(earlier), in), "had reached revision %d, but reported progress to %d, from which a client would resume too early", reached, batch.Progress)
 	case batch.Progress > w.progress.Revision:
 		w.progress = delivery{kv.Entry{Revision: batch.Progress}, in}
 	}
@@ -123,19 +145,19 @@ func (w *watcher) receiveChange(d delivery) {
 	previous := w.last[d.Key]
 	switch earlier := w.delivered[i]; {
 	case earlier.by == w.stream:
-		w.violation(anomaly.DuplicateEvent, []part{earlier.part, d.part}, "delivered %s twice", kvop.EntryText(d.Entry))
+		w.violation(anomaly.DuplicateEvent, append(w.evidence(d), earlier.part), "delivered %s twice", kvop.EntryText(d.Entry))
 		return
 	case w.start == 0 && w.mayBeEarly(w.changes[i].by):
 		w.delivered[i] = receipt{w.stream, d.part}
 		return
 	case d.Revision < previous.Revision:
-		w.violation(anomaly.EventWentBack, []part{previous.part, d.part}, "delivered %s after the newer %s", kvop.EntryText(d.Entry), kvop.EntryText(previous.Entry))
+		w.violation(anomaly.EventWentBack, w.evidence(previous, d), "delivered %s after the newer %s", kvop.EntryText(d.Entry), kvop.EntryText(previous.Entry))
 	case d.Revision <= w.progress.Revision:
-		w.violation(anomaly.EarlyProgress, []part{w.progress.part, d.part}, "reported progress to revision %d, and then delivered %s", w.progress.Revision, kvop.EntryText(d.Entry))
+		w.violation(anomaly.EarlyProgress, w.evidence(w.progress, d), "reported progress to revision %d, and then delivered %s", w.progress.Revision, kvop.EntryText(d.Entry))
 	case d.Revision < w.highest.Revision:
-		w.violation(anomaly.EventOutOfOrder, []part{w.highest.part, d.part}, "delivered %s after %s", kvop.EntryText(d.Entry), kvop.EntryText(w.highest.Entry))
+		w.violation(anomaly.EventOutOfOrder, w.evidence(w.highest, d), "delivered %s after %s", kvop.EntryText(d.Entry), kvop.EntryText(w.highest.Entry))
 	case d.Revision == w.highest.Revision && d.part != w.highest.part:
-		w.violation(anomaly.SplitTransaction, []part{w.highest.part, d.part}, "delivered %s and %s, of one transaction, in separate batches", kvop.EntryText(w.highest.Entry), kvop.EntryText(d.Entry))
+		w.violation(anomaly.SplitTransaction, w.evidence(w.highest, d), "delivered %s and %s, of one transaction, in separate batches", kvop.EntryText(w.highest.Entry), kvop.EntryText(d.Entry))
 	}
 	w.delivered[i], w.cursor = receipt{w.stream, d.part}, i+1
 	if d.Revision > previous.Revision {
@@ -176,6 +198,15 @@ func (w *watcher) mayBeEarly(update *op) bool {
 func (w *watcher) owes(c change) bool {
 	from := w.owedFrom()
 	return kvop.Matches(w.query, c.Key) && (from != 0 && c.Revision >= from || c.by != nil && w.owesSpan(c.by.span()))
+}
+
+// owedEvidence returns the operations that show a change, and that the stream owes it.
+func (w *watcher) owedEvidence(c change) []part {
+	requested := w.start != 0 && c.Revision >= w.start
+	if requested || c.by != nil && w.owesSpan(c.by.span()) {
+		return c.evidence()
+	}
+	return append(c.evidence(), w.beginning)
 }
 
 // undelivered yields the changes up to a revision that the stream owes and has not delivered.
@@ -227,7 +258,7 @@ func (w *watcher) checkMissed() {
 			later = w.firstFrom(c.Revision)
 			what = "delivered " + kvop.EntryText(later.Entry)
 		}
-		w.violation(name, append(c.evidence(), later.part), "%s, but never delivered %s or reported a compaction", what, kvop.EntryText(c.Entry))
+		w.violation(name, append(w.owedEvidence(c), w.evidence(later)...), "%s, but never delivered %s or reported a compaction", what, kvop.EntryText(c.Entry))
 	}
 }
 

@@ -242,7 +242,7 @@ func (l *lease) returned(gone *history.Operation) []anomaly.Violation {
 	if back == nil {
 		return nil
 	}
-	return l.violation(anomaly.Resurrected, l.found(gone, "gone")+", and then "+clause, l.created(), gone, back)
+	return l.violation(anomaly.Resurrected, l.found(gone, "gone")+", and then "+clause, l.grant, l.created(), gone, back)
 }
 
 // revived reports a lease that is renewed after a renewal was refused. A fault excuses that, because
@@ -257,7 +257,7 @@ func (l *lease) revived() []anomaly.Violation {
 		return nil
 	}
 	text := fmt.Sprintf("%s, and then p%d renewed it%s at %s", l.found(refused, "expired"), renewal.Process, sentence.Through(renewal), sentence.Seconds(renewal.Invoke))
-	return l.violation(anomaly.Resurrected, text, l.created(), refused, renewal)
+	return l.violation(anomaly.Resurrected, text, l.grant, l.created(), refused, renewal)
 }
 
 // late reports a key that outlives its last renewal, even if it is then renewed again. A fault may restart the TTL, as

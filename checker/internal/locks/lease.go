@@ -1,12 +1,16 @@
 package locks
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
@@ -39,6 +43,9 @@ func (l lease) expiry(acquire *history.Operation) time.Duration {
 func (l *lock) expire(lease lease) {
 	l.exclusive = nil
 	for _, h := range l.holds {
+		if h.releasedAfter(lease.expiry(h.acquire)) {
+			l.late = append(l.late, h.end)
+		}
 		h.until = min(h.until, lease.expiry(h.acquire))
 		if h.s() >= h.f() {
 			l.exclusive = append(l.exclusive, h)
@@ -46,6 +53,32 @@ func (l *lock) expire(lease lease) {
 		if h.twice != nil && lease.expiry(h.twice.acquire) <= h.f() {
 			h.twice = nil
 		}
+	}
+}
+
+// releasedAfter reports whether the hold ended with a release that may have taken effect after a time.
+func (h *hold) releasedAfter(t time.Duration) bool {
+	return h.end != nil && h.end.Kind == history.Release && h.end.Outcome != history.Fail && h.end.Complete > t
+}
+
+// lateRelease returns a release by a former holder that may have freed the lock between two acquires, or nil.
+func (l *lock) lateRelease(c clash[*hold]) *history.Operation {
+	return xslices.Find(l.late, func(release *history.Operation) bool {
+		if release == c.earlier.end || release == c.later.end {
+			return false
+		}
+		return release.Complete >= c.earlier.acquire.Invoke && release.Invoke <= c.later.acquire.Complete
+	})
+}
+
+// addLateRelease adds the release to a candidate's witness and sentence. The violation does not depend on it, but it is
+// the likely reason.
+func addLateRelease(c *model.Candidate, release *history.Operation) {
+	c.Witness = append(slices.Clone(c.Witness), *release)
+	slices.SortStableFunc(c.Witness, func(a, b history.Operation) int { return cmp.Compare(a.Invoke, b.Invoke) })
+	text := c.Text
+	c.Text = func(t sentence.Teller) string {
+		return fmt.Sprintf("%s; %s, after its own lease had ended", text(t), t.Dated(release))
 	}
 }
 

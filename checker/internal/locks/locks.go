@@ -102,6 +102,7 @@ type lock struct {
 	operations []*history.Operation
 	holds      []*hold              // by f, then s
 	exclusive  []*hold              // those that exclude others
+	late       []*history.Operation // the releases that may have taken effect after their lease
 	uses       []*history.Operation // accepted, by completion
 	// unfenced are those without a token, by a process in its hold.
 	unfenced []*history.Operation
@@ -240,6 +241,9 @@ func (l *lock) candidates(blameTokens bool, counts *counts.Lock) []model.Candida
 		add(anomaly.HeldTwice, []*history.Operation{y.acquire, x.acquire, x.end}, more, x.s())
 		if i >= len(model.Few(twice)) {
 			candidates[i].Anomaly = anomaly.TokenWentBack
+		}
+		if release := l.lateRelease(c); release != nil {
+			addLateRelease(&candidates[i], release)
 		}
 	}
 	for _, c := range model.Few(back) {

@@ -60,23 +60,26 @@ func (r *Report) Waited() time.Duration {
 	return 0
 }
 
+// A dispute is the last reads of two replicas that differ. If only repeated reads show that it lasted, those follow.
+type dispute []*account.Read
+
 // noteDispute records an object on which the replicas still disagreed after a wait. That includes updates with unknown
 // outcome: once a replica shows one, the others have to agree on it too. A history from elsewhere waits by repeating its reads.
 func (r *Report) noteDispute(c account.Comparison) {
 	switch {
 	case c.Different == nil:
 	case r.Waited() > 0:
-		r.disputed = append(r.disputed, c)
+		r.disputed = append(r.disputed, dispute{c.Different, c.Best})
 	case !r.run.IsTrial():
-		if a, b := repeatedDifference(c.Best.Object, r.round.From); a != nil {
-			r.disputed = append(r.disputed, account.Comparison{Best: a, Different: b})
+		if d := repeatedDifference(c.Best.Object, r.round.From); d != nil {
+			r.disputed = append(r.disputed, d)
 		}
 	}
 }
 
 // repeatedDifference returns the last reads of two replicas that differ, if each had returned the same before either of
 // these began. Only the reads from a time on count, and only those that follow all updates.
-func repeatedDifference(object *account.Object, from time.Duration) (a, b *account.Read) {
+func repeatedDifference(object *account.Object, from time.Duration) dispute {
 	for _, u := range object.Updates {
 		from = max(from, u.Invoke)
 		if u.Complete != history.Never {
@@ -84,24 +87,26 @@ func repeatedDifference(object *account.Object, from time.Duration) (a, b *accou
 		}
 	}
 	var last []*account.Read
-	since := map[*account.Read]time.Duration{} // when its replica first returned the same
+	first := map[*account.Read]*account.Read{} // the earlier read in which its replica first returned the same
 	for _, read := range slices.Backward(object.Reads) {
 		switch later := xslices.Find(last, func(l *account.Read) bool { return Replica(l.Op) == Replica(read.Op) }); {
 		case read.Partial || read.Op.Invoke < from:
 		case later == nil:
-			last, since[read] = append(last, read), history.Never
-		case !later.Differs(read):
-			since[later] = min(since[later], read.Op.Complete)
+			last = append(last, read)
+		case later.Differs(read):
+		case first[later] == nil || read.Op.Complete < first[later].Op.Complete:
+			first[later] = read
 		}
 	}
+	last = xslices.Filter(last, func(read *account.Read) bool { return first[read] != nil })
 	for i, a := range last {
 		for _, b := range last[:i] {
-			if max(since[a], since[b]) <= a.Op.Invoke && a.Differs(b) {
-				return a, b
+			if max(first[a].Op.Complete, first[b].Op.Complete) <= a.Op.Invoke && a.Differs(b) {
+				return dispute{b, a, first[b], first[a]}
 			}
 		}
 	}
-	return nil, nil
+	return nil
 }
 
 // Disputed reports whether some difference between the replicas outlasted a wait.
@@ -115,7 +120,7 @@ func (r *Report) Difference() string {
 		})
 		return plural.And(plural.Abridge(clauses, maxNamed)) + " of " + plural.Count(r.ReadBack, "acknowledged update")
 	}
-	if keys := xslices.Map(r.disputed, func(c account.Comparison) string { return r.objectName(c.Best) }); len(keys) > 0 {
+	if keys := xslices.Map(r.disputed, func(d dispute) string { return r.objectName(d[0]) }); len(keys) > 0 {
 		return "the replicas disagree about " + plural.And(plural.Abridge(keys, maxNamed))
 	}
 	return ""
@@ -146,14 +151,15 @@ func (r *Report) Disagreement() *anomaly.Violation {
 	if v := r.Divergence(); v != nil || !r.Disputed() {
 		return v
 	}
-	a, b := r.disputed[0].Best, r.disputed[0].Different
+	reads := r.disputed[0]
+	a, b := reads[0], reads[1]
 	var gap account.Gap
 	if a.Object.Shape != account.Sum {
 		if u := xslices.Find(a.Object.Updates, func(u *account.Update) bool { return a.Shows(u) != b.Shows(u) }); u != nil {
 			gap = only(u)
 		}
 	}
-	return new(r.violation(anomaly.Diverged, r.Difference(), gap, b, a))
+	return new(r.violation(anomaly.Diverged, r.Difference(), gap, reads...))
 }
 
 // Forgotten returns a violation if a replica lacks an update that it had shown before.

@@ -178,7 +178,7 @@ func (c *lateCheck) overtaken(behind, later *account.Read, other *replicaReads) 
 	ahead := before[len(before)-1]
 	if c.object.OnlyGrows() {
 		if sum := ahead.Sums()[0]; c.binds(ahead) && behind.Sums()[0] < sum && sum <= later.Sums()[0] && neverFell(other, ahead) {
-			return c.violation(account.Gap{}, behind, ahead)
+			return c.violation(account.Gap{}, behind, ahead, later)
 		}
 		return nil
 	}
@@ -190,7 +190,7 @@ func (c *lateCheck) overtaken(behind, later *account.Read, other *replicaReads) 
 	if !lacks(behind) || lacks(later) || slices.ContainsFunc(other.reads[len(before):], lacks) || !c.knew(before, behind) {
 		return nil
 	}
-	return c.violation(only(shown), behind, ahead)
+	return c.violation(only(shown), behind, ahead, later)
 }
 
 // neverFell reports whether none of a replica's reads of a counter was less than an earlier one.
@@ -211,10 +211,12 @@ func (c *lateCheck) knew(own []*account.Read, other *account.Read) bool {
 	return slices.ContainsFunc(own, func(earlier *account.Read) bool { return earlier.Shows(source) && earlier.Op.Complete < last.Op.Invoke })
 }
 
-func (c *lateCheck) violation(gap account.Gap, behind, ahead *account.Read) *anomaly.Violation {
+// violation takes the read that is behind first.
+func (c *lateCheck) violation(gap account.Gap, reads ...*account.Read) *anomaly.Violation {
+	behind := reads[0]
 	headline := fmt.Sprintf("after more than %v without a fault, %s still lacked an update of %s that was older than that",
 		c.bound, Replica(behind.Op), c.report.objectName(behind))
-	return new(c.report.violation(anomaly.Diverged, headline, gap, behind, ahead))
+	return new(c.report.violation(anomaly.Diverged, headline, gap, reads...))
 }
 
 // EndedWithin reports whether the round began before the bound had passed since the last fault and the last update of

@@ -107,7 +107,7 @@ type Report struct {
 	rules    account.Rules
 	round    Round
 	amiss    []account.Comparison // of the objects whose reads lack something or differ
-	disputed []account.Comparison // see noteDispute
+	disputed []dispute            // see noteDispute
 	queues   []*account.Object
 	newest   map[string]time.Duration // the last invocation of a write that each replica returned
 	periods  calm.Periods             // see Periods

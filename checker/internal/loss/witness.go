@@ -1,6 +1,7 @@
 package loss
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -47,31 +48,25 @@ func namingKind(o *account.Object) history.Kind {
 	return o.Updates[0].Op.Kind
 }
 
-// violation shows the reads, with the first update of the gap if it is known to be missing.
+// violation shows the reads, with the first update of the gap if it is known to be missing. The first read is the one
+// that lacks it.
 func (r *Report) violation(name anomaly.Name, headline string, gap account.Gap, reads ...*account.Read) anomaly.Violation {
-	var updates []*account.Update
+	var missing *account.Update
 	if gap.Count > 0 && gap.Count == len(gap.Updates) {
-		updates = append(updates, gap.Updates[0])
+		missing = gap.Updates[0]
 	}
-	if reads[0].Object.Shape == account.Register {
-		source, _ := reads[0].Source()
-		updates = xslices.DistinctPointers(append(updates, source)...)
-	}
-	v := Witness(r.run, name, headline, updates, reads)
-	// A lone read of a counter contradicts only all increments together.
-	if all := reads[0].Object.Updates; len(v.Witness) == 1 && len(all) < model.MaxWitness {
-		for _, u := range all {
-			if u.Op.Kind == history.Increment && u.Invoke <= reads[0].Op.Complete {
-				v.Witness = append(v.Witness, *u.Op)
-			}
+	updates := []*account.Update{missing}
+	for _, read := range reads {
+		if missing != nil || read.Object.Shape == account.Register {
+			updates = append(updates, winner(read, missing))
 		}
-		slices.SortStableFunc(v.Witness, func(a, b history.Operation) int { return history.ByInvocation(&a, &b) })
 	}
-	return v
+	return Witness(r.run, name, headline, xslices.DistinctPointers(updates...), reads)
 }
 
 // Witness returns a violation whose sentence is the headline, followed by the updates and reads of one object in the
-// order of their invocation. The reads of a collection show only the elements of those updates.
+// order of their invocation. The reads of a collection show only the elements of those updates. It adds the operations
+// without which these would contradict nothing.
 func Witness(run *history.Run, name anomaly.Name, headline string, updates []*account.Update, reads []*account.Read) anomaly.Violation {
 	object := reads[0].Object
 	c := model.Candidate{Anomaly: name, Key: object.Key}
@@ -79,28 +74,105 @@ func Witness(run *history.Run, name anomaly.Name, headline string, updates []*ac
 		c.Elements = xslices.Distinct(xslices.Map(updates, func(u *account.Update) int64 { return u.Value }))
 	}
 	did := map[*history.Operation]string{}
-	for _, u := range updates {
-		c.Told = append(c.Told, u.Op)
-		did[u.Op] = describeUpdate(run, object, u)
+	add := func(o *history.Operation, what string) {
+		c.Told = append(c.Told, o)
+		did[o] = what
 	}
 	for _, read := range reads {
-		c.Told = append(c.Told, read.Op)
-		did[read.Op] = describeRead(run, read, c.Elements)
+		if observer := earlyObserver(read, updates); observer != nil {
+			add(observer, fmt.Sprintf("saw %s = %d", objectName(run, object), read.Values[len(read.Values)-1]))
+		}
+	}
+	for _, u := range updates {
+		add(u.Op, describeUpdate(run, object, u))
+	}
+	for _, read := range reads {
+		add(decisivePage(run, read, updates), describeRead(run, read, c.Elements))
 	}
 	c.Told = xslices.Distinct(c.Told)
 	slices.SortStableFunc(c.Told, history.ByInvocation)
 	var clauses []string
 	for _, o := range c.Told {
-		c.Abridge(o, abridged(*o, c.Elements))
 		when := sentence.Teller{Run: run}.At(o.Complete)
 		if o.Outcome == history.Info {
 			when = " (outcome unknown)" + sentence.Teller{Run: run}.At(o.Invoke)
 		}
 		clauses = append(clauses, fmt.Sprintf("p%d %s%s%s", o.Process, did[o], sentence.Through(o), when))
 	}
+	shown := xslices.Distinct(append(summands(reads), c.Told...))
+	slices.SortStableFunc(shown, history.ByInvocation)
+	for _, o := range shown {
+		c.Abridge(o, abridged(*o, c.Elements))
+	}
 	c.During = sentence.SpanOf(c.Told...)
 	c.Text = func(sentence.Teller) string { return headline + ": " + strings.Join(clauses, "; ") }
 	return c.Violation(run)
+}
+
+// earlyObserver returns the operation that first saw the value of a register's read, if only that shows by when its write
+// had taken effect: the write was never acknowledged, or not before the first of the updates began. Otherwise it returns nil.
+func earlyObserver(read *account.Read, updates []*account.Update) *history.Operation {
+	if read.Object.Shape != account.Register || len(updates) == 0 {
+		return nil
+	}
+	source, _ := read.Source()
+	if source == nil || source.Removes {
+		return nil
+	}
+	observer, began := read.Object.FirstObserver(source), updates[0].Invoke
+	ordersWrites := observer != nil && observer.Complete < began && began <= source.Complete
+	if source.Complete == history.Never || ordersWrites {
+		return observer
+	}
+	return nil
+}
+
+// summands returns the updates that a lone read of a counter or a bank contradicts only together, unless they are too many.
+func summands(reads []*account.Read) (updates []*history.Operation) {
+	read := reads[0]
+	if len(reads) > 1 || read.Object.Shape != account.Sum {
+		return nil
+	}
+	for _, u := range read.Object.Updates {
+		if u.Invoke <= read.Op.Complete {
+			updates = append(updates, u.Op)
+		}
+	}
+	if len(updates) >= model.MaxWitness {
+		return nil
+	}
+	return updates
+}
+
+// decisivePage returns the operation of a read. A client reads a log in pages, and it then returns the one that has the
+// first update, or that should have it.
+func decisivePage(run *history.Run, read *account.Read, updates []*account.Update) *history.Operation {
+	if read.Op.Kind != history.ReadLog || len(updates) == 0 {
+		return read.Op
+	}
+	u := updates[0]
+	var offset int64 // An append of unknown outcome may be anywhere.
+	if u.Op.Output.Len() > 0 {
+		offset = u.Op.Output.At(0)
+	}
+	var expected *history.Operation
+	for _, earlier := range slices.Backward(read.Object.Reads) {
+		page := earlier.Op
+		if page.Invoke > read.Op.Invoke || client(run, page) != client(run, read.Op) {
+			continue
+		}
+		if abridged(*page, []int64{u.Value}).Output.Len() > 0 {
+			return page
+		}
+		from := page.Input.At(0)
+		if expected == nil && from <= offset {
+			expected = page
+		}
+		if from <= 0 { // the pass began here
+			break
+		}
+	}
+	return cmp.Or(expected, read.Op)
 }
 
 // abridged leaves the other elements out of the read of a set or a log.

@@ -24,6 +24,8 @@ type rewrite struct {
 	run     history.Run
 	absent  int64
 	deleted map[string]bool // by key
+	// initials are the recorded writes of initial values, by key.
+	initials map[string]history.Operation
 	// original maps a changed operation to the recorded one, and an initial write to nil.
 	original map[*history.Operation]*history.Operation
 }
@@ -91,6 +93,7 @@ func newRewrite(run *history.Run) *rewrite {
 	used, rewritten := map[int64]bool{}, map[string]bool{}
 	r.deleted = map[string]bool{}
 	initials := marks.InitialWrites(run.History)
+	r.initials = initials
 	var first []history.Operation
 	for _, o := range recorded {
 		for _, v := range slices.Concat(o.Input.Ints(), o.Output.Ints()) {
@@ -158,6 +161,19 @@ func (r *rewrite) restore(c confirmed) confirmed {
 	}
 	if v := c.reversal; v != nil {
 		v.write, v.read, v.later = r.recorded(v.write), r.recorded(v.read), r.recorded(v.later)
+	}
+	return c
+}
+
+// withInitial adds the write of a key's initial value to a witness that would be legal if the key were absent at first.
+func (r *rewrite) withInitial(c confirmed, key string) confirmed {
+	initial, ok := r.initials[key]
+	if !ok || c.witness[0].Invoke == initial.Invoke {
+		return c
+	}
+	missesIt := c.anomaly == anomaly.PhantomRead && findsNothing(c.told[0])
+	if missesIt || slices.ContainsFunc(c.witness, created) {
+		c.witness = slices.Insert(c.witness, 0, &initial)
 	}
 	return c
 }

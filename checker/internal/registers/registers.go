@@ -181,7 +181,7 @@ func findings(run *history.Run, objects []*object, verdicts []verdict, from *rew
 		}
 		for _, c := range v.found {
 			if from != nil {
-				c = from.restore(c)
+				c = from.withInitial(from.restore(c), f.key)
 			}
 			f.violations = append(f.violations, c.candidate(f.key).Violation(run))
 		}

@@ -138,7 +138,9 @@ func transaction(o history.Operation) string {
 func Answer(o history.Operation, about []int64) (text string) {
 	switch {
 	case o.Kind == history.ReadAll && o.Outcome == history.OK && len(about) > 0:
-		with := xslices.Filter(about, func(element int64) bool { return slices.Contains(o.Output.Ints(), element) })
+		with := xslices.FlatMap(about, func(element int64) []int64 { // as often as the read has it, as for a job that ran twice
+			return xslices.Filter(o.Output.Ints(), func(seen int64) bool { return seen == element })
+		})
 		without := xslices.Filter(about, func(element int64) bool { return !slices.Contains(with, element) })
 		if len(with) > 0 {
 			text += " with " + Elements(history.Ints(with...))

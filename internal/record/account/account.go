@@ -171,7 +171,7 @@ func (a *Account) read(part string, r Read) {
 	o := a.object(Name{r.Op.Key, part})
 	r.Object = o
 	if len(r.Values) == 1 && (o.Shape == Register || o.Shape == Unwritten) {
-		a.see(o, r.Values[0], r.Op.Complete)
+		a.see(o, r.Values[0], r.Op)
 	}
 	if r.Op.Invoke < a.from {
 		return

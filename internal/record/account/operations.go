@@ -18,7 +18,7 @@ func (a *Account) Add(client int, op *history.Operation) []*Read {
 	if op.Outcome == history.Fail {
 		compares := op.Kind == history.CompareAndSet || op.Kind == history.CreateIfAbsent
 		if compares && op.Output.Len() == 1 && !a.rules.Versioned { // it reports the value that it found
-			a.see(a.object(Name{Key: op.Key}), op.Output.At(0), op.Complete)
+			a.see(a.object(Name{Key: op.Key}), op.Output.At(0), op)
 		}
 		return nil
 	}
@@ -73,7 +73,7 @@ func (a *Account) addWrite(op *history.Operation, input []int64, u Update) {
 		u.swaps, u.expected = true, input[0]
 	}
 	if u.swaps && op.Outcome == history.OK {
-		a.see(a.object(Name{Key: op.Key}), u.expected, op.Complete)
+		a.see(a.object(Name{Key: op.Key}), u.expected, op)
 	}
 	if !u.swaps || u.expected != u.Value || a.rules.Versioned {
 		a.update(op, "", Register, u)

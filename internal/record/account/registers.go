@@ -16,30 +16,39 @@ const beginning = -history.Never
 type sighting struct {
 	value int64
 	at    time.Duration
+	by    *history.Operation
 }
 
-func (a *Account) see(o *Object, value int64, at time.Duration) {
+func (a *Account) see(o *Object, value int64, by *history.Operation) {
 	if !a.live {
-		o.sightings = append(o.sightings, sighting{value, at})
+		o.sightings = append(o.sightings, sighting{value, by.Complete, by})
 		return
 	}
 	if o.seen == nil {
 		o.seen = map[int64]time.Duration{}
 	}
-	if first, ok := o.seen[value]; !ok || at < first {
-		o.seen[value] = at
+	if first, ok := o.seen[value]; !ok || by.Complete < first {
+		o.seen[value] = by.Complete
 	}
 }
 
 // firstSeen returns when the value of a write was first seen after its invocation, or history.Never.
 func (o *Object) firstSeen(u *Update) time.Duration {
-	first := history.Never
 	if at, ok := o.seen[u.Value]; ok && at >= u.Invoke {
-		first = at
+		return at
 	}
+	return o.firstSighting(u).at
+}
+
+// FirstObserver returns the operation that first saw the value of a write after its invocation. It returns nil if there
+// is none, or in a live account.
+func (o *Object) FirstObserver(u *Update) *history.Operation { return o.firstSighting(u).by }
+
+func (o *Object) firstSighting(u *Update) sighting {
+	first := sighting{at: history.Never}
 	for _, s := range o.sightings {
-		if s.value == u.Value && s.at >= u.Invoke {
-			first = min(first, s.at)
+		if s.value == u.Value && u.Invoke <= s.at && s.at < first.at {
+			first = s
 		}
 	}
 	return first
