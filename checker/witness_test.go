@@ -191,6 +191,14 @@ func TestWitnessHasWhatItRestsOn(t *testing.T) {
 			Counter, "stale by at most 1s", "p1 n1 increment c 1 [1,2] ok; p1 n1 increment c 1 [3,4] ok; p2 n2 read c -> 1 [8,9] ok; p1 n1 increment c 1 [10,11] ok",
 			[]string{"increment 1", "increment 1", "read -> 1"}, "lacks 1",
 		},
+		"one increment, if all are lost": {
+			Counter, history.LastWriterWins, "p1 n1 increment c 1 [1,2] ok; p1 n1 increment c 1 [3,4] ok; final at 90; p2 n2 read c -> 0 [91,92] ok",
+			[]string{"increment 1", "read -> 0"}, "vanished",
+		},
+		"the increments of a process": {
+			Counter, history.ReadYourWrites, "p1 n1 increment c 1 [1,2] ok; p1 n1 increment c 1 [3,4] ok; p1 n2 read c -> 1 [5,6] ok",
+			[]string{"increment 1", "increment 1", "read -> 1"}, "the 2 that it had added itself",
+		},
 		"the page that lacks an entry": {
 			Log, history.LastWriterWins, `p1 n1 append l 10 -> 0 [1,2] ok; p1 n1 append l 11 -> 1 [3,4] ok; p1 n1 append l 12 -> 2 [5,6] ok; final at 90
 				p2 n2 read-log l 0 1 -> 0 10 [91,92] ok; p2 n2 read-log l 1 1 -> 2 12 [93,94] ok; p2 n2 read-log l 3 1 [95,96] ok`,

@@ -99,7 +99,7 @@ func Witness(run *history.Run, name anomaly.Name, headline string, updates []*ac
 		}
 		clauses = append(clauses, fmt.Sprintf("p%d %s%s%s", o.Process, did[o], sentence.Through(o), when))
 	}
-	shown := xslices.Distinct(append(summands(reads), c.Told...))
+	shown := xslices.Distinct(append(summands(reads, updates), c.Told...))
 	slices.SortStableFunc(shown, history.ByInvocation)
 	for _, o := range shown {
 		c.Abridge(o, abridged(*o, c.Elements))
@@ -127,10 +127,16 @@ func earlyObserver(read *account.Read, updates []*account.Update) *history.Opera
 	return nil
 }
 
-// summands returns the updates that a lone read of a counter or a bank contradicts only together, unless they are too many.
-func summands(reads []*account.Read) (updates []*history.Operation) {
+// summands returns the updates that a lone read of a counter or a bank contradicts only together. It returns nil if they
+// are too many, or if the named ones are enough.
+func summands(reads []*account.Read, named []*account.Update) (updates []*history.Operation) {
 	read := reads[0]
 	if len(reads) > 1 || read.Object.Shape != account.Sum {
+		return nil
+	}
+	amounts := xslices.Map(named, func(u *account.Update) int64 { return u.Value })
+	hasRoomForNamed := read.Object.OnlyGrows() && read.Sums()[0] >= xslices.Total(amounts)
+	if len(named) > 0 && !hasRoomForNamed {
 		return nil
 	}
 	for _, u := range read.Object.Updates {
