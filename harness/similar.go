@@ -154,6 +154,9 @@ func checkFix(t testing.TB, replay Trial, args caller.Args, brief summary.Summar
 			return fixcheck.WithFullLoad(dir, func(dir string) fixcheck.Outcome { return try(settings.Values{Replay: dir}, seed) })
 		},
 	}
+	if before.Trial != nil {
+		runner.Faultless = func(seed uint64) fixcheck.Outcome { return try(fixcheck.WithoutFaults(origin), seed) }
+	}
 	ctx := t.Context()
 	if !args.Deadline.IsZero() { // An undecided check may use the time until then.
 		var cancel context.CancelFunc

@@ -93,6 +93,7 @@ func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial ha
 		similar := trial
 		similar.Dir = failing[0].Run.Dir
 		c.traceFailure(command, similar, failing[0].Result, 0) // The check has already replayed many such runs.
+		check.Reconsider(fixcheck.OutcomeIn(similar.Dir, failing[0].Result, "", nil))
 	}
 	if again != nil {
 		oneline.Fprintf(details(command), "\nstill fails    %s\nits run        %s\n", again.Command(c.Name), kept)

@@ -197,6 +197,7 @@ type Check struct {
 	// difference is what all violations share that the original lacks. It is not updated once there is none.
 	difference  difference
 	sameAnomaly bool // whether any violation has the original's anomaly
+	ambiguous   bool // whether some run has failed in a way that either the original or the other finding explains
 	masked      int  // the runs in Now that failed, and could not have shown the original failure
 }
 
@@ -212,13 +213,16 @@ func (c Check) ShowsReplay() bool { return c.failed == replayRun }
 // originalIsGone reports whether the failures differ, and enough similar runs lacked the original one to confirm its fix.
 func (c Check) originalIsGone() bool {
 	tested := c.Now.Runs - c.masked
-	return c.Differs() && c.Undecided < tested && c.Before.ConfirmedBy(tested)
+	return c.Differs() && !c.ambiguous && c.Undecided < tested && c.Before.ConfirmedBy(tested)
 }
 
 // Evidence says why the failures may be another finding, or returns "".
 func (c Check) Evidence() string {
 	if !c.Differs() {
 		return ""
+	}
+	if c.ambiguous {
+		return c.difference.String() + "; other runs fail too, which either finding may explain, so fix this one first"
 	}
 	absent := "no similar run could have shown the recorded one"
 	if tested := c.Now.Runs - c.masked; tested > 0 {

@@ -24,6 +24,8 @@ type Original struct {
 	violation anomaly.Violation // A saved failure has only its anomaly.
 	// faults are the kinds of events that it needs, or else those that preceded it.
 	faults []identity.Kind
+	// needsFaults means that replays or shrinking have shown that it does not occur without any.
+	needsFaults bool
 	// updates are the kinds in its witness, or else those that shrinking has left.
 	updates []history.Kind
 	saved   bool // whether only its plan is known
@@ -45,10 +47,11 @@ func OriginalIn(dir string, only anomaly.Name) Original {
 	v := failures[max(recorded, 0)]
 	found, _ := cause.Read(dir).Find(v)
 	faults := xslices.FilterMap(found.Events, func(e cause.Event) (identity.Kind, bool) { return e.Kind, e.Needed && e.Kind != "" })
+	needsFaults := len(faults) > 0 || m.Replayed
 	if len(faults) == 0 {
 		faults = identity.Before(run, v.At())
 	}
-	return Original{violation: v, faults: decisive(faults), updates: updatesIn(v.Witness, m)}
+	return Original{violation: v, faults: decisive(faults), needsFaults: needsFaults, updates: updatesIn(v.Witness, m)}
 }
 
 // originalOfPlan describes a failure that was saved without its result.
@@ -58,10 +61,11 @@ func originalOfPlan(dir string) Original {
 		return Original{}
 	}
 	return Original{
-		violation: anomaly.Violation{Anomaly: anomaly.Name(plan.Manifest.RecordedAnomaly)},
-		faults:    decisive(identity.Before(plan, 0)),
-		updates:   updatesIn(plan.History.Operations, plan.Manifest),
-		saved:     true,
+		violation:   anomaly.Violation{Anomaly: anomaly.Name(plan.Manifest.RecordedAnomaly)},
+		faults:      decisive(identity.Before(plan, 0)),
+		updates:     updatesIn(plan.History.Operations, plan.Manifest),
+		saved:       true,
+		needsFaults: true,
 	}
 }
 
@@ -113,7 +117,7 @@ func (f Original) DiffersFrom(outcomes ...Outcome) bool {
 // likest returns the first of a failed run's violations that does not differ from the original, or else its foremost.
 func (f Original) likest(o Outcome) anomaly.Violation {
 	violations := o.relevant()
-	i := slices.IndexFunc(violations, func(v anomaly.Violation) bool { return !f.differenceOf(v, o.run).exists() })
+	i := slices.IndexFunc(violations, func(v anomaly.Violation) bool { return !f.differenceOf(v, o.needed(v)).exists() })
 	return violations[max(i, 0)]
 }
 
@@ -122,7 +126,7 @@ type difference struct {
 	violations int
 	// signature means that they are other crashes, log lines or assertions.
 	signature bool
-	// without has the original's faults, if none of those preceded any of them.
+	// without has the original's faults, if none of them needed one of those.
 	without []identity.Kind
 	// updates are the kinds that all their witnesses have, and the original's lacks.
 	updates []history.Kind
@@ -133,7 +137,7 @@ func (d difference) exists() bool { return d.signature || len(d.without) > 0 || 
 // add narrows the difference to what the violations of a run share with it.
 func (d *difference) add(original Original, o Outcome) {
 	for _, v := range o.relevant() {
-		next := original.differenceOf(v, o.run)
+		next := original.differenceOf(v, o.needed(v))
 		if d.violations > 0 {
 			next.signature = next.signature && d.signature
 			next.without = common(next.without, d.without)
@@ -171,7 +175,7 @@ func (d difference) String() string {
 		ways = append(ways, "had another function or message")
 	}
 	if len(d.without) > 0 {
-		ways = append(ways, "came before any "+identity.Join(d.without, " or "))
+		ways = append(ways, "needed no "+identity.Join(d.without, " or "))
 	}
 	if len(d.updates) > 0 {
 		names := xslices.Map(d.updates, func(k history.Kind) string { return string(k) })

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/execution/cause"
 )
 
 // violationBy returns a violation at 2 s whose witness is a read after some updates.
@@ -26,13 +27,16 @@ func violationBy(name anomaly.Name, updates ...history.Kind) anomaly.Violation {
 	return v
 }
 
-// stored returns the directory and the result of a finished run with one fault at 1 s.
+// stored returns the directory and the result of a finished run with a fault at 1 s, if family is not empty. One with violations counts as shrunk.
 func stored(t *testing.T, family string, violations ...anomaly.Violation) (string, checker.Result) {
 	t.Helper()
-	run := &history.Run{Manifest: history.Manifest{Nodes: []string{"n1"}}, Events: []history.Event{
+	run := &history.Run{Manifest: history.Manifest{Nodes: []string{"n1"}, Replayed: len(violations) > 0}, Events: []history.Event{
 		{Time: time.Second, Type: history.Inject, Fault: 1, Family: family, Nodes: []string{"n1"}},
 		{Time: 3 * time.Second, Type: history.PhaseBegins, Phase: history.Done},
 	}}
+	if family == "" {
+		run.Events = run.Events[1:]
+	}
 	result := checker.Result{Verdict: checker.Valid, AsClaimed: checker.AsClaimed}
 	if len(violations) > 0 {
 		result = checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Violations: violations}
@@ -61,6 +65,7 @@ func TestAnotherFindingNeedsEvidence(t *testing.T) {
 		deletes      = outcome("powerloss", lostDelete)
 		both         = outcome("powerloss", lostDelete, lostWrite)
 		otherFault   = outcome("kill", lostWrite)
+		noFault      = outcome("", lostWrite)
 	)
 	type runs func(seed uint64) Outcome
 	always := func(o Outcome) runs { return func(uint64) Outcome { return o } }
@@ -76,6 +81,7 @@ func TestAnotherFindingNeedsEvidence(t *testing.T) {
 	for name, test := range map[string]struct {
 		replay                  []Outcome
 		similar, origin, hunted runs
+		faultless               runs
 		want, evidence          string
 		shown                   Outcome
 	}{
@@ -85,12 +91,18 @@ func TestAnotherFindingNeedsEvidence(t *testing.T) {
 		},
 		"the replay":               {replay: []Outcome{deletes}, origin: always(deletes), want: works + "the replay fails with another finding"},
 		"the run before shrinking": {origin: always(deletes), shown: deletes, want: works + "the run before shrinking"},
-		"the hunt":                 {hunted: always(otherFault), shown: otherFault, want: works + "a short hunt", evidence: "came before any powerloss"},
+		"the hunt":                 {hunted: always(otherFault), shown: otherFault, want: works + "a short hunt", evidence: "needed no powerloss"},
 		"one violation may be chance": {
 			origin: once(0, deletes, pass), shown: deletes, want: mayWork + "the run before shrinking", evidence: "the new one involved",
 		},
 		"runs without the fault test no fix": {
 			similar: always(otherFault), shown: otherFault, want: mayWork + "a similar run", evidence: "no similar run could have shown the recorded one",
+		},
+		"a bug that needs no fault shows after one too": {
+			similar: always(same), faultless: always(noFault), shown: noFault, want: mayWork + "a run without faults", evidence: "either finding may explain",
+		},
+		"another anomaly without faults explains nothing": {
+			similar: always(otherAnomaly), faultless: always(noFault), shown: otherAnomaly, want: "it is not fixed",
 		},
 		"another anomaly is no evidence": {similar: always(otherAnomaly), shown: otherAnomaly, want: "it is not fixed, or there is another bug (lost commit)"},
 		"the original is beside it":      {similar: always(both), shown: both, want: "it is not fixed (stale read)"},
@@ -118,6 +130,7 @@ func TestAnotherFindingNeedsEvidence(t *testing.T) {
 			}
 			return play(test.similar, seed)
 		}
+		runner.Faultless = func(seed uint64) Outcome { return play(test.faultless, seed) }
 		runner.Hunt = func(_ context.Context, seeds int, _ time.Time, done func(Outcome) bool) error {
 			for seed := 0; seed < seeds && !done(play(test.hunted, uint64(seed))); seed++ {
 			}
@@ -129,6 +142,27 @@ func TestAnotherFindingNeedsEvidence(t *testing.T) {
 		}
 		if shown.run != test.shown.run {
 			t.Errorf("%s: the wrong run was kept, with %+v", name, shown.Failures)
+		}
+	}
+}
+
+func TestTheCauseOfAFailureCanSetItApart(t *testing.T) {
+	lostWrite := violationBy(anomaly.StaleRead, history.Write)
+	recorded, _ := stored(t, "powerloss", lostWrite)
+	for want, needed := range map[string][]int{"it is not fixed": {1}, "the fix may work": nil} {
+		dir, result := stored(t, "powerloss", lostWrite)
+		runner := Runner{Original: OriginalIn(recorded, ""), Run: func(bool, uint64) Outcome {
+			o := OutcomeIn(dir, result, "", nil)
+			o.Release = func(bool) {}
+			return o
+		}}
+		check := runner.Check(t.Context(), Record{Replayed: Tally{4, 4}}, MaxRuns, time.Hour)
+		if err := (cause.Cause{Anomaly: lostWrite.Anomaly, Time: lostWrite.At(), Faults: needed}).Save(dir); err != nil {
+			t.Fatal(err)
+		}
+		check.Reconsider(OutcomeIn(dir, result, "", nil))
+		if !strings.HasPrefix(check.String(), want) {
+			t.Errorf("with the needed faults %v: got %q, want %q", needed, check, want)
 		}
 	}
 }

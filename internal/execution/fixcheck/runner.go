@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/execution/cause"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -60,6 +61,7 @@ type Outcome struct {
 	Release func(keep bool)
 
 	run        *history.Run // without its history; nil if it is unknown
+	causes     cause.Record // empty unless the run has been traced
 	unexpected []string     // the titles of the violations that contradict the claim
 }
 
@@ -77,6 +79,8 @@ type Runner struct {
 	Original Original
 	// Control runs a control run.
 	Control func(seed uint64) Outcome
+	// Faultless, if not nil, runs the trial that found the failure without its faults.
+	Faultless func(seed uint64) Outcome
 	// Whole runs the failure's faults with a full load, if no similar run has checked one of Promised.
 	Whole    func(seed uint64) Outcome
 	Promised []string
@@ -219,6 +223,9 @@ func (r Runner) Check(ctx context.Context, before Record, most int, limit time.D
 	}
 	if check.Passed() && r.Hunt != nil {
 		r.hunt(ctx, &check, limit)
+	}
+	if check.recurred() {
+		r.tryWithoutFaults(ctx, &check, before.Seed)
 	}
 	return check
 }

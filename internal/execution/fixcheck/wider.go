@@ -24,10 +24,11 @@ const (
 
 // These name the run that has failed.
 const (
-	replayRun  = "the replay"
-	similarRun = "a similar run"
-	originRun  = "the run before shrinking, or one like it,"
-	huntRun    = "a short hunt"
+	replayRun    = "the replay"
+	similarRun   = "a similar run"
+	originRun    = "the run before shrinking, or one like it,"
+	huntRun      = "a short hunt"
+	faultlessRun = "a run without faults"
 )
 
 // Wider counts the runs that look beyond the similar ones. Shrinking narrows a failure, or turns it into another, so an edit

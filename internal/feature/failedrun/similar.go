@@ -96,9 +96,10 @@ func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fi
 	return fixcheck.Runner{
 		Parallel: replayers.parallel, Virtual: replayers.virtual, OnlyRedrawn: r.Manifest.Version == 0, Show: replayers.progress.Show,
 		UseAllTime: r.options.UseAllTime, Shrunk: r.Manifest.Replayed && (r.seed == nil || replayers.virtual), Hunt: r.hunter(replay, keep),
-		Run:      func(redrawn bool, seed uint64) fixcheck.Outcome { return run(r.similar(replay, redrawn, seed)) },
-		Control:  func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed)) },
-		Promised: fixcheck.Promised(r.Dir),
+		Run:       func(redrawn bool, seed uint64) fixcheck.Outcome { return run(r.similar(replay, redrawn, seed)) },
+		Control:   func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed, fixcheck.Control)) },
+		Faultless: func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed, fixcheck.WithoutFaults)) },
+		Promised:  fixcheck.Promised(r.Dir),
 		Whole: func(seed uint64) fixcheck.Outcome {
 			return fixcheck.WithFullLoad(r.Dir, func(dir string) fixcheck.Outcome {
 				return run(checkedLike(replay, spec.Trial{Replay: dir, Target: replay.Target, Seed: seed}))
@@ -107,14 +108,14 @@ func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fi
 	}, nil
 }
 
-// control returns the control run of a replay.
-func (r *Run) control(replay spec.Trial, seed uint64) spec.Trial {
+// control returns the trial that found a replay's run, with a change that removes its faults.
+func (r *Run) control(replay spec.Trial, seed uint64, change func(settings.Values) settings.Values) spec.Trial {
 	trial := r.similar(replay, true, seed)
 	if recorded, err := (spec.Trial{Replay: r.Dir}).WithReplayed(); err == nil && r.Similar.Trial == nil {
 		recorded.Target, recorded.Replay, recorded.Seed = trial.Target, "", seed
 		trial = recorded
 	}
-	return checkedLike(replay, spec.Trial(fixcheck.Control(settings.Values(trial))))
+	return checkedLike(replay, spec.Trial(change(settings.Values(trial))))
 }
 
 // checkedLike returns the trial with the engine and the budget that a replay sets.

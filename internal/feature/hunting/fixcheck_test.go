@@ -41,3 +41,11 @@ func TestCheckRunsTheNeighboursOfASavedFailure(t *testing.T) {
 	}
 	run("go test -v -run TestStore -rashomon.seeds 2 -timeout 1h", true, "the fix is confirmed: similar runs failed in 2 of 3 before, 0 of ")
 }
+
+// The store now syncs, but ignores a few writes whether or not there are faults.
+func TestAnotherBugIsNotCalledAFailedFix(t *testing.T) {
+	testtier.Nightly(t, "hunts, shrinks and checks a fix")
+	_, run := userModule(t)
+	run("STORE_BUG=nosync go test -run TestStore", false, "saved in")
+	run("STORE_BUG=drop go test -run TestStore", false, "another finding", "unlike the recorded violation")
+}

@@ -131,14 +131,18 @@ func (c *checkCall) replayInItsWorld(ctx context.Context, s *search, saved *fail
 func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.Run, dir string) (_ Result, failed bool, _ error) {
 	c.t.Helper()
 	result, err := s.runEach(ctx, saved.Replays())
-	switch {
-	case err != nil:
+	if err != nil {
 		return result, false, err
+	}
+	if result.Conformance() == checker.NotAsClaimed {
+		s.options.Shrink = 0
+		s.examine(ctx, result.Findings)
+	}
+	switch {
 	case failsOtherwise(saved, result):
 		return c.confirm(ctx, s, saved, spec.Trial{}, "the saved failure "+relative(dir), result)
 	case result.Conformance() == checker.NotAsClaimed:
-		s.options.Shrink, result.Findings[0].SavedDir = 0, dir
-		s.examine(ctx, result.Findings)
+		result.Findings[0].SavedDir = dir
 		if !saved.Similar.Sufficient() && s.workers.Virtual { // while the bug is there to be counted
 			saved.Warn("count the similar runs of", saved.Count(checkShrink/2, checkShrink))
 		}
@@ -227,10 +231,11 @@ func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, 
 	}
 	var brief summary.Summary
 	if result.Conformance() == checker.NotAsClaimed { // A similar run may not fail twice.
-		if examined := check.ShowsReplay() && requested.Replay != ""; !examined {
+		if !check.ShowsReplay() { // which has been examined
 			s.options.Shrink = 0
 			s.examine(ctx, result.Findings)
 		}
+		check.Reconsider(failuresOf(result)[0])
 		brief = c.summarize(ctx, result)
 	}
 	brief.Conclude(check, name+" did not recur", relative(run.Dir))

@@ -100,6 +100,9 @@ func serve(ctx context.Context, env cluster.Env, bug string) error {
 		if value == "?" {
 			return values[key], nil
 		}
+		if bug == "drop" && strings.HasSuffix(value, "77") {
+			return value, nil
+		}
 		_, err := fmt.Fprintf(file, "\n%s %s end\n", key, value)
 		if err == nil && bug != "nosync" {
 			err = file.Sync()
