@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 // textStore is a user's model: put, append and get of one key, with a get that may
@@ -201,7 +202,9 @@ func TestModelOf(t *testing.T) {
 					t.Fatalf("%q: %s (%s), want %s of\n%v", engine, got.Verdict, got.Reason, want, operations)
 				}
 				for _, v := range got.Violations {
-					if possibly(test.step, "", v.Witness) {
+					// The witness shows a pending operation with an unknown outcome, but its answer counts.
+					recorded := xslices.Map(v.Witness, func(o history.Operation) history.Operation { return operations[o.Process] })
+					if possibly(test.step, "", recorded) {
 						t.Fatalf("%q: the witness is a legal history:\n%v", engine, v.Witness)
 					}
 				}

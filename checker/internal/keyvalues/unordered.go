@@ -213,7 +213,11 @@ func (s *store) reportSearch(name anomaly.Name, p anymodel.Problem, answer anymo
 	last := p.Operations[answer.Last].Input.(*op)
 	var parts []part
 	for _, o := range answer.Witness[max(len(answer.Witness)-model.MaxWitness, 0):] {
-		parts = append(parts, whole(p.Operations[o.Index].Input.(*op).Operation))
+		step := p.Operations[o.Index].Input.(*op)
+		parts = append(parts, whole(step.Operation))
+		if step.Outcome == history.Info && !o.Open { // only its revealer shows that it had taken effect
+			parts = append(parts, step.revealer)
+		}
 	}
 	if s.wants(name) {
 		s.report(name, fmt.Sprintf("no order of the %d operations before it explains the result of %s", len(answer.Witness)-1, s.named(last.Operation)), parts...)

@@ -50,10 +50,10 @@ func (k *key) absent() register.Value {
 	return k.missing
 }
 
-// observesInitial reports whether an operation of the run observed the key's first value.
+// observesInitial reports whether an operation of the run observed the key's first value, or that it was gone.
 func (k *key) observesInitial(operation int32) bool {
 	s := slices.Index(k.of, operation)
-	return s >= 0 && k.steps[s].From == register.Nothing
+	return s >= 0 && (k.steps[s].From == register.Nothing || k.steps[s].From == k.missing)
 }
 
 func (k *key) title(run *history.Run) string {

@@ -6,7 +6,7 @@
 //   - Crashes, log lines, outages, overlaps of leaders and what replicas report about themselves are events, not operations.
 //   - A corrupt read alone looks like a client that cannot parse any answer.
 //   - A sum of a thousand updates or more is shown without them, or with only the first thousand operations.
-//   - Without revisions, the event of a delete is matched by elimination, so its order may depend on the whole stream.
+//   - Without revisions, the event of a delete is matched by elimination, so its place may depend on the whole stream.
 //
 // A witness must never be a legal history. To stay short, it may leave out the following, which the test then supplies:
 //
@@ -90,7 +90,7 @@ func isExempt(v anomaly.Violation) bool {
 	switch v.Anomaly {
 	case anomaly.CorruptRead:
 		return true
-	case anomaly.EventOutOfOrder, anomaly.EventWentBack:
+	case anomaly.EventOutOfOrder, anomaly.EventWentBack, anomaly.MissedEvent:
 		return slices.ContainsFunc(v.Witness, hasDeleteWithoutRevision)
 	}
 	return len(v.Witness) == 0 || len(v.Witness) >= maxOperations
@@ -116,7 +116,25 @@ func completions(run *history.Run, v anomaly.Violation, alone []anomaly.Name) []
 	}
 	// A delete of unknown outcome explains its event, but may also explain the violation away.
 	writes, deletes := sources(run, v)
-	return [][]history.Operation{slices.Concat(writes, witness), slices.Concat(writes, deletes, witness)}
+	return [][]history.Operation{slices.Concat(writes, witness), slices.Concat(writes, deletes, witness), withoutChains(witness)}
+}
+
+// withoutChains turns a swap into a write if the witness has no source for the value that it expected. Unlike the
+// omitted writes, that cannot explain a value that was written several times.
+func withoutChains(witness []history.Operation) []history.Operation {
+	return xslices.Map(witness, func(o history.Operation) history.Operation {
+		if o.Kind != history.CompareAndSet || o.Outcome == history.Fail {
+			return o
+		}
+		isSource := func(other history.Operation) bool {
+			writesExpected := func(u *account.Update) bool { return !u.Removes && u.Value == o.Input.At(0) }
+			return other.Invoke <= o.Invoke && slices.ContainsFunc(updatesOf(&other), writesExpected)
+		}
+		if !slices.ContainsFunc(witness, isSource) {
+			o.Kind, o.Input = history.Write, history.Ints(o.Input.At(1))
+		}
+		return o
+	})
 }
 
 // only returns the run with other operations.
@@ -150,7 +168,7 @@ var related = [][]anomaly.Name{
 	missingUpdate,
 	{anomaly.OutOfOrder, anomaly.LostCommit},
 	{anomaly.EarlyExpiry, anomaly.StaleRead},
-	{anomaly.InconsistentSnapshot, anomaly.WrongResult},
+	{anomaly.InconsistentSnapshot, anomaly.WrongResult, anomaly.Disorder},
 	{anomaly.HeldTwice, anomaly.TokenWentBack},
 	// An event is missing. The name says whether it arrived later.
 	{anomaly.MissedEvent, anomaly.EventOutOfOrder, anomaly.EventWentBack, anomaly.SplitTransaction, anomaly.EarlyProgress},
@@ -166,8 +184,14 @@ func shows(found []anomaly.Name, v anomaly.Violation) bool {
 			accepted = append(accepted, group...)
 		}
 	}
-	if v.Anomaly == anomaly.Diverged { // Deleted data that returns on one replica is shown without the others.
+	switch {
+	case v.Anomaly == anomaly.Diverged: // Deleted data that returns on one replica is shown without the others.
 		accepted = append(accepted, identity.Broken+history.Converges, anomaly.Resurrected)
+	case v.Anomaly == anomaly.WrongCount: // A sum that is out of range may also lack an update.
+		accepted = append(accepted, anomaly.StaleRead, anomaly.LostCommit)
+	case strings.HasPrefix(string(v.Anomaly), identity.Broken+history.LosesAtMost):
+		// A repeated dequeue counts against the bound only in a queue that the final phase has read.
+		accepted = append(accepted, anomaly.DequeuedTwice)
 	}
 	return slices.ContainsFunc(found, func(name anomaly.Name) bool { return slices.Contains(accepted, name) })
 }
