@@ -33,23 +33,22 @@ type Original struct {
 
 // OriginalIn describes the failure of a run directory or a saved failure. Only is as in a [Record].
 func OriginalIn(dir string, only anomaly.Name) Original {
-	run := readEvents(dir)
-	m := run.Manifest
 	var result checker.Result
 	if textfile.ReadJSON(filepath.Join(dir, history.ResultFile), &result) != nil {
 		return originalOfPlan(dir)
 	}
-	failures := Failures(result, m.Claim, only)
+	o := OutcomeIn(dir, result, only, nil)
+	m, failures := o.run.Manifest, o.Failures
 	if len(failures) == 0 {
 		return Original{}
 	}
 	recorded := slices.IndexFunc(failures, func(v anomaly.Violation) bool { return string(v.Anomaly) == m.RecordedAnomaly })
 	v := failures[max(recorded, 0)]
-	found, _ := cause.Read(dir).Find(v)
+	found, _ := o.causes.Find(v)
 	faults := xslices.FilterMap(found.Events, func(e cause.Event) (identity.Kind, bool) { return e.Kind, e.Needed && e.Kind != "" })
 	needsFaults := len(faults) > 0 || m.Replayed
 	if len(faults) == 0 {
-		faults = identity.Before(run, v.At())
+		faults = identity.Before(o.needed(v), v.At())
 	}
 	return Original{violation: v, faults: decisive(faults), needsFaults: needsFaults, updates: updatesIn(v.Witness, m)}
 }
@@ -60,9 +59,13 @@ func originalOfPlan(dir string) Original {
 	if err != nil {
 		return Original{}
 	}
+	var faults []identity.Kind
+	if slices.ContainsFunc(plan.Events, func(e history.Event) bool { return e.Type == history.Inject }) {
+		faults = decisive(identity.Before(plan, 0)) // The final restart alone says nothing, because shrinking keeps it.
+	}
 	return Original{
 		violation:   anomaly.Violation{Anomaly: anomaly.Name(plan.Manifest.RecordedAnomaly)},
-		faults:      decisive(identity.Before(plan, 0)),
+		faults:      faults,
 		updates:     updatesIn(plan.History.Operations, plan.Manifest),
 		saved:       true,
 		needsFaults: true,
@@ -83,10 +86,11 @@ func decisive(kinds []identity.Kind) []identity.Kind {
 	return slices.DeleteFunc(essential, identity.Kind.OnlyDelays)
 }
 
+// updatesIn leaves out undeclared kinds, because a witness may have a model's description of an operation in their place.
 func updatesIn(operations []history.Operation, m history.Manifest) []history.Kind {
 	return xslices.Distinct(xslices.FilterMap(operations, func(o history.Operation) (history.Kind, bool) {
 		request, sent := opclass.RequestOf(&o, m.Kinds, m.Timeout)
-		return o.Kind, sent && request.Class != opclass.Reads
+		return o.Kind, sent && request.Class == opclass.Updates
 	}))
 }
 
@@ -155,11 +159,9 @@ func common[T comparable](a, b []T) []T {
 // differenceOf compares one violation with the original. The run may be nil.
 func (f Original) differenceOf(v anomaly.Violation, run *history.Run) difference {
 	d := difference{signature: f.violation.Identity != "" && !cause.MayBeOneFinding(f.violation, v)}
-	at := v.At()
-	if f.saved && run != nil && run.Manifest.Replayed && v.Anomaly == f.violation.Anomaly {
-		at = 0 // The original may have come before the faults of its plan too.
-	}
-	if f.lacksFaults(run, at) {
+	// A plan may have faults that the original did not need either.
+	repeatsPlan := f.saved && run != nil && run.Manifest.Replayed && v.Anomaly == f.violation.Anomaly
+	if !repeatsPlan && f.lacksFaults(run, v.At()) {
 		d.without = f.faults
 	}
 	if len(f.updates) > 0 && run != nil {

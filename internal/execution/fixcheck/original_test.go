@@ -191,11 +191,12 @@ func TestASavedFailureIsKnownByItsPlan(t *testing.T) {
 	lostWrite := violationBy(anomaly.StaleRead, history.Write)
 	saved := t.TempDir()
 	plan := &history.Run{Manifest: history.Manifest{Replayed: true}, History: history.History{Operations: lostWrite.Witness}}
+	plan.Events = []history.Event{{Time: 3 * time.Second, Type: history.Restart, Took: time.Second}} // which it does not need
 	if err := history.WriteRun(saved, plan); err != nil {
 		t.Fatal(err)
 	}
-	for kind, want := range map[history.Kind]bool{history.Write: false, history.Delete: true} {
-		dir, result := stored(t, "kill", violationBy(anomaly.LostCommit, kind))
+	for kind, want := range map[history.Kind]bool{history.Write: false, history.Delete: true, "a model's own words": false} {
+		dir, result := stored(t, "", violationBy(anomaly.LostCommit, kind))
 		if got := OriginalIn(saved, "").DiffersFrom(OutcomeIn(dir, result, "", nil)); got != want {
 			t.Errorf("a lost %s: differs is %v", kind, got)
 		}
