@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
@@ -27,6 +28,7 @@ var crashPoints = [...]struct{ first, last int }{{1, 1}, {1, 2}, {2, 3}, {3, 6},
 // of the fault that then keeps the victim away, or 0.
 func (d *director) interruptCatchUp(ctx context.Context, crash pick, hit blow) (absence int, err error) {
 	d.give(cue.Light)
+	d.part.Purpose = episode.Crashes
 	victim := hit.victims[0]
 	absence = hit.outage
 	for i, point := range crashPoints {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 )
 
@@ -67,6 +68,7 @@ func (d *director) causeElection(ctx context.Context) (cluster.Node, error) {
 	if err != nil {
 		return "", err
 	}
+	d.part.Purpose = episode.Prelude
 	isolation, err := d.isolate(ctx, old)
 	if err != nil {
 		return "", err
@@ -137,6 +139,10 @@ func (d *director) awaitServingLeader(ctx context.Context) (cluster.Node, error)
 // caught up, and that those outside the quorum are behind it. Then it cuts the leader off, and leaves the other nodes only
 // their links to the node, so that none of them can collect a majority of the votes.
 func (d *director) promote(ctx context.Context, node, leader cluster.Node) (read bool) {
+	d.part.Purpose = episode.Promotions
+	if !d.keeps(ctx, episode.Promotions) {
+		return false
+	}
 	nodes := d.nodes()
 	others := shuffled(d.random, without(nodes, []cluster.Node{node, leader}))
 	outside := others[majority(nodes)-2:] // The leader and the node are part of the quorum.

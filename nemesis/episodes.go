@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 const (
@@ -54,6 +55,7 @@ type director struct {
 	unread   []cluster.Node // victims that have not led since, the latest first
 
 	// These belong to the current episode.
+	part        episode.Part // of its next fault
 	random      *rand.Rand
 	number      int  // of its last fault
 	seesNoSteps bool // whether a victim that catches up has not used its disk in time
@@ -103,9 +105,9 @@ func (d *director) playAll(ctx context.Context) {
 	for i, e := range d.schedule.episodes {
 		d.random = rand.New(rand.NewPCG(seed, uint64(i)))
 		d.number = firstNumber + i*faultsPerEpisode
-		d.seesNoSteps = false
+		d.part.Episode, d.seesNoSteps = i+1, false
 		ended := cue.End.At()
-		ended.Detail = e.String()
+		ended.Episode, ended.Detail = d.part.Episode, e.String()
 		err := stop
 		if err == nil {
 			ended.Nodes, err = d.play(ctx, e)
@@ -127,6 +129,7 @@ func (d *director) playAll(ctx context.Context) {
 var (
 	errUnrecovered = errors.New("the system had not recovered from an earlier episode")
 	errPhaseOver   = errors.New("the faults phase ended first")
+	errLeftOut     = errors.New("the replay leaves it out")
 )
 
 // validateStage returns why no episode can be played, or nil.
@@ -145,8 +148,30 @@ func (d *director) play(ctx context.Context, e episodePick) (victims []cluster.N
 		}
 	}
 	begins := cue.Begin.At()
-	begins.Detail = e.String()
+	begins.Episode, begins.Detail = d.part.Episode, e.String()
 	d.stage.Record(begins)
+	err = errLeftOut
+	if d.keeps(ctx, episode.Prelude, episode.Second, episode.Outage, episode.Crashes) {
+		victims, err = d.harm(ctx, e)
+	}
+	if e.Return == episode.Leads && !errors.Is(err, errUnrecovered) && d.keeps(ctx, episode.Promotions) {
+		d.readReplicas(ctx)
+	}
+	if d.isOver(ctx) {
+		return nil, errPhaseOver
+	}
+	return victims, err
+}
+
+// keeps reports whether the current episode may inject faults for one of the purposes. A replay may leave them out.
+func (d *director) keeps(ctx context.Context, purposes ...episode.Purpose) bool {
+	return slices.ContainsFunc(purposes, func(purpose episode.Purpose) bool {
+		return inspect.Of(ctx).KeepsPart(episode.Part{Episode: d.part.Episode, Purpose: purpose})
+	})
+}
+
+// harm plays an episode up to the return of its victims.
+func (d *director) harm(ctx context.Context, e episodePick) (victims []cluster.Node, err error) {
 	hit, err := d.strike(ctx, e)
 	if err == nil {
 		d.give(cue.Away, hit.victims...)
@@ -155,18 +180,12 @@ func (d *director) play(ctx context.Context, e episodePick) (victims []cluster.N
 		d.give(cue.Ask, hit.victims...)
 		d.rest(ctx, burst)
 	}
-	if err == nil && e.crash != nil {
+	if err == nil && e.crash != nil && d.keeps(ctx, episode.Crashes) {
 		hit.outage, err = d.interruptCatchUp(ctx, *e.crash, hit)
 	}
 	d.release(ctx, hit)
 	if err == nil {
 		d.unread = xslices.Distinct(slices.Concat(hit.victims, d.unread))
-	}
-	if e.Return == episode.Leads && !errors.Is(err, errUnrecovered) {
-		d.readReplicas(ctx)
-	}
-	if d.isOver(ctx) {
-		return nil, errPhaseOver
 	}
 	return hit.victims, err
 }
@@ -188,7 +207,7 @@ func (d *director) strike(ctx context.Context, e episodePick) (hit blow, err err
 	}
 	d.give(cue.Full)
 	defer d.give(cue.Light)
-	if e.Moment == episode.Election {
+	if e.Moment == episode.Election && d.keeps(ctx, episode.Prelude) {
 		hit.leader, err = d.causeElection(ctx)
 	} else if e.Victims.NeedLeader() {
 		hit.leader, err = d.awaitAnyLeader(ctx)
@@ -218,6 +237,7 @@ func (d *director) strike(ctx context.Context, e episodePick) (hit blow, err err
 		d.rest(ctx, burst)
 	}
 	if e.outage != nil {
+		d.part.Purpose = episode.Outage
 		f := d.draw(*e.outage, shape, order)
 		f.leader = hit.leader
 		f.pinned = hit.leader != "" // Otherwise the player says that the victims are random.
@@ -275,15 +295,18 @@ func (d *director) draw(p pick, shape Shape, order []cluster.Node) fault {
 	only := deck{piles: [2][]card{{{p.injection, shape, p.modes}}}}
 	f := only.deal(d.random)
 	d.number++
-	f.number, f.pinned = d.number, true
+	f.number, f.pinned, f.ofEpisode = d.number, true, d.part
 	f.begin, f.end = d.now(), d.now()+untilHealed
 	f.scope = d.scopeOf(p)
 	f.order = xslices.Distinct(slices.Concat(order, f.scope.others))
 	return f
 }
 
-// start injects a fault. It returns its number, or an error if it was skipped.
+// start injects a fault. It returns its number, or an error if it was skipped. If a replay leaves it out, the number is 0.
 func (d *director) start(ctx context.Context, f fault) (number int, err error) {
+	if !d.keeps(ctx, f.ofEpisode.Purpose) {
+		return 0, nil
+	}
 	f.begin = d.now()
 	d.inject(ctx, f)
 	if _, inForce := d.inForce[f.number]; !inForce && !d.injected[f.number] {

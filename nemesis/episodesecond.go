@@ -14,6 +14,7 @@ import (
 
 // injectSecond injects the episode's second fault, and returns its number.
 func (d *director) injectSecond(ctx context.Context, e episodePick, order []cluster.Node, hit blow) (number int, err error) {
+	d.part.Purpose = episode.Second
 	row := e.second.family.row()
 	if row.LosesReply {
 		return 0, d.loseReplies(ctx, *e.second, order)
@@ -47,6 +48,9 @@ func (d *director) injectSecond(ctx context.Context, e episodePick, order []clus
 // loseReplies discards some replies to the first node of the order, one after another. The load is full meanwhile, so
 // the node has requests to forward.
 func (d *director) loseReplies(ctx context.Context, p pick, order []cluster.Node) error {
+	if !d.keeps(ctx, episode.Second) {
+		return nil
+	}
 	lost := 0
 	ports := []string{""}
 	if p.Port = portlinks.Main; p.unsupported(ctx, d.stage.World) == nil { // Forwarded requests are rare among those of a protocol.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 )
 
@@ -30,6 +31,7 @@ func (d *director) disarm(number int) (f fault, inForce bool) {
 
 // strikeAtTrigger arms the outage, and waits until it has begun. Rare steps follow other faults, so it does not wait for service.
 func (d *director) strikeAtTrigger(ctx context.Context, e episodePick) (hit blow, err error) {
+	d.part.Purpose = episode.Outage
 	f := d.draw(*e.outage, e.outage.shapes[0], shuffled(d.random, d.stage.Cluster.Nodes()))
 	f.scope = scope{} // The writer may have any role.
 	came := d.arm(f)
@@ -62,6 +64,7 @@ func (d *director) provoke(ctx context.Context, came func(time.Duration) bool) {
 	if leader, _ := d.awaitAnyLeader(ctx); leader != "" && !d.stuck { // Without a leader, any node will do.
 		absent = leader
 	}
+	d.part.Purpose = episode.Prelude
 	isolation, err := d.cutOff(ctx, absent)
 	if err != nil {
 		return

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/world/portlinks"
@@ -176,6 +177,7 @@ type fault struct {
 	quick      bool           // nothing may delay its heal
 	pinned     bool           // its order already has the leader where its shape expects it
 	ordered    bool           // by a step of a scenario, so it must hit all of its victims
+	ofEpisode  episode.Part
 	Effect
 
 	counts map[history.Counter]int64 // see Hit.counts
@@ -209,6 +211,8 @@ func (f fault) event(what history.EventType) history.Event {
 		Detail:    f.Effect.String(),
 		NoLeader:  f.leaderless,
 		Case:      f.part,
+		Episode:   f.ofEpisode.Episode,
+		Purpose:   string(f.ofEpisode.Purpose),
 	}
 	switch what {
 	case history.Heal:

@@ -104,7 +104,7 @@ func (p *player) repeatSkipped(ctx context.Context, c *livenessCheck) {
 	if c.last == nil || !c.last.shape.Leader || p.stage.Leader == nil || slices.ContainsFunc(p.others(0), fault.mayStay) {
 		return
 	}
-	if !inspect.Of(ctx).KeepsFault(c.last.number) || p.stage.Liveness.Possible() != nil {
+	if !inspect.Of(ctx).KeepsFault(c.last.number, c.last.ofEpisode) || p.stage.Liveness.Possible() != nil {
 		return
 	}
 	ctx = context.WithoutCancel(ctx)

@@ -235,8 +235,8 @@ func (p *player) inject(ctx context.Context, f fault) {
 		}
 		return
 	}
-	if !inspect.Of(ctx).KeepsFault(f.number) {
-		p.skip(f, errors.New("the replay leaves it out"))
+	if !inspect.Of(ctx).KeepsFault(f.number, f.ofEpisode) {
+		p.skip(f, errLeftOut)
 		return
 	}
 	if f.holds {

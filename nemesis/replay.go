@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
@@ -100,7 +101,7 @@ const forever = faulttext.Always
 // recorded returns the fault that was injected, with a shape that chooses the
 // same victims again.
 func recorded(e history.Event, known []*Family) (fault, error) {
-	f := fault{number: e.Fault, mode: e.Mode, part: e.Case, shape: Shape{Name: e.Shape, members: e.Nodes}}
+	f := fault{number: e.Fault, mode: e.Mode, part: e.Case, ofEpisode: cue.PartOf(e), shape: Shape{Name: e.Shape, members: e.Nodes}}
 	if f.part == cases.Leader || f.part == cases.Follower || f.part == cases.Measurement { // Another node may lead now.
 		f.part = cases.Unaimed
 	}

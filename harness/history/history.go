@@ -312,6 +312,10 @@ type Event struct {
 	// Case is the fault's part in the schedule of a comparison, such as "leader", "follower" or "mixed".
 	// Clients cannot cross a partition that has one.
 	Case string `json:"case,omitempty"`
+	// Episode is the number of the hunt's episode that the event belongs to, from 1. Purpose says why that has injected
+	// the fault: "prelude", "second", "outage", "crashes" or "promotions".
+	Episode int    `json:"episode,omitempty"`
+	Purpose string `json:"purpose,omitempty"`
 	// Processes is the name of those of the nodes' processes that a kill or a
 	// pause hit; empty means all.
 	Processes string `json:"processes,omitempty"`

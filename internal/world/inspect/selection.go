@@ -3,11 +3,15 @@ package inspect
 import (
 	"slices"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/record/episode"
 )
 
 // A Selection lists what a replay still injects. A nil list keeps everything of its kind.
 type Selection struct {
 	Faults []int `json:"faults"` // by their numbers
+	// Parts take the place of Faults for the faults that belong to one.
+	Parts []episode.Part `json:"parts"`
 	// Delays are the sites at which goroutines may be delayed, as in [Delay.Site]. They share the delays of the other sites.
 	Delays []string `json:"delays"`
 	// Losses are the callers whose unsynced changes a power loss may discard. They need a trace.
@@ -68,8 +72,18 @@ func keeps[T comparable](selected []T, item T) bool {
 	return selected == nil || slices.Contains(selected, item)
 }
 
-// KeepsFault reports whether the fault with a number may be injected.
-func (s *Session) KeepsFault(number int) bool { return s == nil || keeps(s.plan.Only.Faults, number) }
+// KeepsFault reports whether a fault may be injected. Its part may be zero.
+func (s *Session) KeepsFault(number int, part episode.Part) bool {
+	if part != (episode.Part{}) {
+		return s.KeepsPart(part)
+	}
+	return s == nil || keeps(s.plan.Only.Faults, number)
+}
+
+// KeepsPart reports whether the faults of a part of an episode may be injected.
+func (s *Session) KeepsPart(part episode.Part) bool {
+	return s == nil || keeps(s.plan.Only.Parts, part)
+}
 
 // KeepsRestart reports whether all nodes may be restarted after the final reads.
 func (s *Session) KeepsRestart() bool { return s == nil || !s.plan.Only.NoRestart }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
 )
 
 // EventType is that of the events that have a [Cue] as their Mode.
@@ -50,4 +51,9 @@ func Of(e history.Event) Cue {
 		return ""
 	}
 	return Cue(e.Mode)
+}
+
+// PartOf returns the part of an episode that a fault belongs to.
+func PartOf(fault history.Event) episode.Part {
+	return episode.Part{Episode: fault.Episode, Purpose: episode.Purpose(fault.Purpose)}
 }
