@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 const (
@@ -34,15 +35,15 @@ func (d *director) interruptCatchUp(ctx context.Context, crash pick, hit blow) (
 	for i, point := range crashPoints {
 		absence = d.startAlone(ctx, victim, absence)
 		step := point.first + d.random.IntN(point.last-point.first+1)
-		if absence = d.crashAfter(ctx, crash, victim, absence, step); absence != 0 {
-			continue
+		absence = d.crashAfter(ctx, crash, victim, absence, step)
+		if absence == 0 && i == 0 {
+			return 0, errors.New("its victim could not be crashed while it caught up")
 		}
-		if i == 0 {
-			err = errors.New("its victim could not be crashed while it caught up")
+		if absence == 0 || inspect.Of(ctx).EndsCrashes(absence) {
+			break
 		}
-		break
 	}
-	return absence, err
+	return absence, nil
 }
 
 // startAlone replaces a fault that has ended the victim by a partition, and returns the fault that then keeps it away.

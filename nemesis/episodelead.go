@@ -90,7 +90,13 @@ func (d *director) causeElection(ctx context.Context) (cluster.Node, error) {
 // readReplicas makes each unread victim the leader, and has the data read through it.
 func (d *director) readReplicas(ctx context.Context) {
 	unread := d.present(d.unread)
-	d.unread = nil
+	if d.lacksVictim && d.stage.Leader != nil && d.keeps(ctx, episode.Promotions) { // An election may be all that the violation needs.
+		leader := d.leaderBesides(ctx, "")
+		if followers := without(d.nodes(), []cluster.Node{leader}); len(without(unread, []cluster.Node{leader})) == 0 {
+			unread = append(unread, followers[:min(1, len(followers))]...)
+		}
+	}
+	d.unread, d.lacksVictim = nil, false
 	var failed []cluster.Node
 	for i, node := range unread {
 		if i >= mostPromotions || !d.readReplica(ctx, node) {

@@ -53,6 +53,8 @@ type director struct {
 	failover time.Duration  // the slowest so far, or 0
 	stuck    bool           // whether the other nodes once did not take over
 	unread   []cluster.Node // victims that have not led since, the latest first
+	// lacksVictim means that a replay has left out an episode since the victims were last read.
+	lacksVictim bool
 
 	// These belong to the current episode.
 	part        episode.Part // of its next fault
@@ -150,11 +152,12 @@ func (d *director) play(ctx context.Context, e episodePick) (victims []cluster.N
 	begins := cue.Begin.At()
 	begins.Episode, begins.Detail = d.part.Episode, e.String()
 	d.stage.Record(begins)
-	err = errLeftOut
 	if d.keeps(ctx, episode.Prelude, episode.Second, episode.Outage, episode.Crashes) {
 		victims, err = d.harm(ctx, e)
+	} else {
+		d.lacksVictim, err = true, errLeftOut
 	}
-	if e.Return == episode.Leads && !errors.Is(err, errUnrecovered) && d.keeps(ctx, episode.Promotions) {
+	if e.Return == episode.Leads && !errors.Is(err, errUnrecovered) {
 		d.readReplicas(ctx)
 	}
 	if d.isOver(ctx) {

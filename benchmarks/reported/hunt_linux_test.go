@@ -78,6 +78,14 @@ func (h *hunter) correct(b *testing.B, service string) hunts.Hunt {
 	return hunts.Hunt{Binary: h.binary, Target: absolute(b, service+"/target.yaml"), Seed: startingSeeds[0]}
 }
 
+// compile makes sure that no hunt of a server has to compile it.
+func (h *hunter) compile(b *testing.B, service string) {
+	if !h.compiled[service] {
+		h.correct(b, service).Compile(b)
+		h.compiled[service] = true
+	}
+}
+
 // huntHalf returns the half's row of the table. A bug is found if most of its hunts find it.
 func (h *hunter) huntHalf(b *testing.B, half string, bugs []row) string {
 	var times []time.Duration
@@ -108,10 +116,7 @@ func (h *hunter) huntHalf(b *testing.B, half string, bugs []row) string {
 
 // huntBug prints the outcome of one hunt, and reports whether its first violation has the bug's symptom.
 func (h *hunter) huntBug(b *testing.B, bug row, seed int) (took time.Duration, ok bool) {
-	if !h.compiled[bug.service] {
-		h.correct(b, bug.service).Compile(b)
-		h.compiled[bug.service] = true
-	}
+	h.compile(b, bug.service)
 	hunt := hunts.Hunt{Binary: h.binary, Target: absolute(b, bug.target), Seed: seed}
 	found, took := hunt.First(b, hunts.Limit{Budget: *budget})
 	outcome := "missed"

@@ -17,7 +17,7 @@ var (
 // A row is a bug of bugs.tsv.
 type row struct {
 	name, service, target, half string
-	symptoms                    []string
+	symptoms, causes            []string
 	// release says whether 23094fd4 finds it.
 	release string
 }
@@ -38,7 +38,8 @@ func readTable(tb testing.TB) (rows []row) {
 		cell := func(column string) string { return cells[slices.Index(header, column)] }
 		rows = append(rows, row{
 			name: cell("name"), service: cell("service"), target: cell("target"), half: cell("half"),
-			symptoms: strings.Split(cell("symptom"), "|"), release: cell("23094fd4"),
+			symptoms: strings.Split(cell("symptom"), "|"), causes: strings.Split(cell("cause"), "|"),
+			release: cell("23094fd4"),
 		})
 	}
 	return rows
@@ -91,6 +92,9 @@ func TestTable(t *testing.T) {
 	for _, r := range rows {
 		if !slices.ContainsFunc(proofs, func(p proof) bool { return p.bug == r.name && p.system.Package == "./"+r.service }) {
 			t.Errorf("%s has no proof", r.name)
+		}
+		if slices.ContainsFunc(r.causes, func(name string) bool { return causePatterns[name] == "" }) {
+			t.Errorf("%s has an unknown cause among %q", r.name, r.causes)
 		}
 		if !slices.Contains(halves, r.half) {
 			t.Errorf("%s is in the unknown half %q", r.name, r.half)

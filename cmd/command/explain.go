@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"path/filepath"
 	"time"
 
@@ -25,12 +24,12 @@ func (c Command) explainCommand() *cobra.Command {
 	var limit time.Duration
 	command := &cobra.Command{
 		Use:   "explain DIR",
-		Short: "Find the moment and the code that caused a simulated failure",
+		Short: "Find the moment at which a simulated failure became likely",
 		Long: c.example(`Replays a failing run up to a moment, continues it many times with new randomness,
 and counts how often it still fails. It searches for the moment at which that share
-jumps, and ranks the source lines that failing continuations run from there on and
-passing ones do not, and the rare ones that ran just before. The run's report gets
-the result, with the logs, messages and disk operations of that window.
+jumps. The run's report gets the result, with the logs, messages and disk operations
+of that window. With -v, it also lists the source lines that failing continuations
+run from there on and passing ones do not, and the rare ones that ran just before.
 
 It also counts how often similar runs fail, so that "NAME run --replay DIR" can
 confirm a fix. Run it before you change the code. Ctrl-C concludes from the
@@ -109,11 +108,6 @@ func (c Command) explain(command *cobra.Command, failed *failedrun.Run, failing 
 	short := worker.InPackage(worker.StartDir, dir)
 	brief := summary.Summary{Verdict: summary.Verdict(failing.AsClaimed), Reason: explanation.String(), Path: summary.PathOf(short), Next: c.next("run", "--replay", short)}
 	brief.Next.Label = "after a fix"
-	label := "suspects"
-	for _, line := range explanation.Lines[:min(len(explanation.Lines), maxSuspects)] {
-		brief.Add(label, fmt.Sprintf("%s at %s:%d, on %s at %.3f s", line.Function, path.Base(line.File), line.Line, line.Node, line.Time.Seconds()))
-		label = ""
-	}
 	brief.Add("similar runs", similar)
 	brief.Show(failing.Run, failing.Violation)
 	result.summarize(brief, nil)
@@ -122,6 +116,3 @@ func (c Command) explain(command *cobra.Command, failed *failedrun.Run, failing 
 	}
 	return nil
 }
-
-// maxSuspects is the number of functions that the summary of an explanation names.
-const maxSuspects = 5

@@ -131,6 +131,29 @@ func (l Limit) firstIn(progress string) *Finding {
 func (h Hunt) First(tb testing.TB, limit Limit) (found *Finding, took time.Duration) {
 	tb.Helper()
 	p := h.start(tb)
+	found, took = p.await(limit)
+	_ = p.Process.Signal(os.Interrupt) // It may have ended.
+	for _, f := range p.report(tb).unexpected() {
+		if found != nil && f.Title == found.Title {
+			found.Sentence = f.Sentence
+		}
+	}
+	return found, took
+}
+
+// Summary is like First, but lets a hunt that has found a violation finish, and returns what it prints.
+func (h Hunt) Summary(tb testing.TB, limit Limit, flags ...string) (found *Finding, summary string) {
+	tb.Helper()
+	p := h.start(tb, append(flags, "--json=false")...)
+	if found, _ = p.await(limit); found == nil {
+		_ = p.Process.Signal(os.Interrupt) // It may have ended.
+	}
+	<-p.ended
+	return found, p.stdout.String()
+}
+
+// await waits for the first violation that stops a hunt, or for its limit.
+func (p *process) await(limit Limit) (found *Finding, took time.Duration) {
 	for running := true; running && found == nil; {
 		select {
 		case <-time.After(pollInterval):
@@ -143,12 +166,6 @@ func (h Hunt) First(tb testing.TB, limit Limit) (found *Finding, took time.Durat
 			break
 		}
 		found = limit.firstIn(p.printed())
-	}
-	_ = p.Process.Signal(os.Interrupt) // It may have ended.
-	for _, f := range p.report(tb).unexpected() {
-		if found != nil && f.Title == found.Title {
-			found.Sentence = f.Sentence
-		}
 	}
 	return found, took
 }

@@ -1,7 +1,8 @@
 // Package cause says which of the events that a trial injected caused a violation.
 //
 // The best answer comes from replays that leave events out, and is saved as a [Record]. Without one, the run's own
-// evidence may link some faults to the witness. If neither points to an event, reports say that the cause was not found.
+// evidence may link some faults to the violation: those that fit its anomaly, at its nodes, in the time between the last right
+// answer and the first wrong one. If neither points to an event, reports say that the cause was not found.
 package cause
 
 import (
@@ -14,6 +15,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 )
@@ -22,19 +26,20 @@ import (
 type Statement struct {
 	// Sentence describes the violation, without the faults.
 	Sentence string
-	// Rows has at most six rows, the most important first. A row without a label continues the list of the one before it.
+	// Rows has the most important row first. A row without a label continues the list of the one before it.
 	Rows []Row
 }
 
-// A Row is one event or remark. Its label is "needed", "likely cause", "cause", "at the time" or "the simulation".
+// A Row is one event or remark.
 type Row struct{ Label, Text string }
 
 // The labels of rows.
 const (
 	needed     = "needed"
 	likely     = "likely cause"
-	unknown    = "cause"
+	named      = "cause"
 	coincident = "at the time"
+	changed    = "just before"
 	simulated  = "the simulation"
 )
 
@@ -43,16 +48,35 @@ const (
 	maxLinked = 2 // rows with a fault that evidence links to the witness
 )
 
-// Of describes a violation of a run. It reads the run's directory, if it has one.
-func Of(run *history.Run, v anomaly.Violation) Statement {
+// An Inquiry has what is known about a run, for all of its violations.
+type Inquiry struct {
+	run      *history.Run
+	injected []incident.Incident
+	logged   landmarks
+	leaders  succession
+}
+
+// In prepares an inquiry. It reads the run's directory, if it has one.
+func In(run *history.Run) *Inquiry {
+	q := &Inquiry{run: run, logged: readLandmarks(run)}
+	q.injected = xslices.Filter(incident.Until(run.Events, history.Never), func(f incident.Incident) bool { return f.Type == history.Inject })
+	q.leaders = successionOf(run, q.injected, q.logged.elections)
+	return q
+}
+
+// Of describes one violation of a run.
+func Of(run *history.Run, v anomaly.Violation) Statement { return In(run).Describe(v) }
+
+// Describe describes a violation.
+func (q *Inquiry) Describe(v anomaly.Violation) Statement {
+	run := q.run
 	if run.History.Untimed || len(run.Events) == 0 {
 		return Statement{Sentence: v.Sentence}
 	}
-	s := Statement{Sentence: strings.Replace(v.Sentence, v.Circumstances, "", 1)}
-	if found, ok := Read(run.Dir).Find(v); ok {
-		s.Rows = found.rows()
-	} else {
-		s.Rows = evidenceRows(run, v)
+	scene := q.sceneOf(v)
+	s := Statement{Sentence: strings.Replace(v.Sentence, v.Circumstances, "", 1), Rows: scene.rows()}
+	if changes := scene.changes(); changes != "" {
+		s.Rows = append(s.Rows, Row{changed, changes})
 	}
 	for i := len(s.Rows) - 1; i > 0; i-- {
 		if s.Rows[i].Label == s.Rows[i-1].Label {
@@ -67,6 +91,27 @@ func Of(run *history.Run, v anomaly.Violation) Statement {
 	return s
 }
 
+// rows prefers what replays have shown to the evidence.
+func (s *scene) rows() []Row {
+	faults := s.faults()
+	replayed, found := Read(s.run.Dir).Find(s.violation)
+	if !found {
+		return s.evidenceRows(faults)
+	}
+	if linked := replayed.stillLinked(faults); len(linked) > 0 {
+		return append(s.suspectRows(suspects(linked, faults)), Row{Text: plural.Count(replayed.Replays, "replay") + " were too few to prove that"})
+	}
+	return replayed.rows()
+}
+
+// stillLinked returns the linked faults that the replays have not ruled out, unless those point to some event themselves.
+func (c Cause) stillLinked(faults []Fault) []Fault {
+	if len(c.Events) > 0 {
+		return nil
+	}
+	return xslices.Filter(faults, func(f Fault) bool { return f.Linked && slices.Contains(c.Faults, f.Fault) })
+}
+
 func (c Cause) rows() (rows []Row) {
 	if len(c.Events) == 0 && c.Undecided == 0 {
 		return []Row{{needed, "nothing that was injected; it also happens without faults, delays and unusual settings"}}
@@ -77,7 +122,7 @@ func (c Cause) rows() (rows []Row) {
 	}
 	if len(c.Events) == 0 {
 		text := fmt.Sprintf("not found; %s did not rule out %d of %s%s", replays, c.Undecided, plural.Count(c.Injected, "injected event"), open)
-		return []Row{{unknown, text}}
+		return []Row{{named, text}}
 	}
 	for _, e := range c.Events[:min(len(c.Events), maxEvents)] {
 		if e.Needed {
@@ -89,17 +134,65 @@ func (c Cause) rows() (rows []Row) {
 	if more := len(c.Events) - len(rows) + c.Undecided; more > 0 {
 		rows = append(rows, Row{Text: fmt.Sprintf("and perhaps some of %s, which %s did not rule out%s", plural.Count(more, "other event"), replays, open)})
 	}
+	if c.Story != "" && c.Events[0].Needed {
+		rows = slices.Insert(rows, 0, Row{named, c.Story})
+	} else if c.Story != "" {
+		rows = slices.Insert(rows, 0, Row{likely, c.Story + ":"})
+	}
 	return rows
 }
 
-func evidenceRows(run *history.Run, v anomaly.Violation) (rows []Row) {
-	faults := Faults(run, v)
-	near := xslices.Filter(faults, func(f Fault) bool { return f.Linked || f.distance <= recently })
-	for ; len(near) > 0 && near[0].Linked && len(rows) < maxLinked; near = near[1:] {
-		rows = append(rows, Row{likely, near[0].String() + near[0].Loss(v.Key, "")})
+// suspects returns the faults to name, given those that are linked. If they belong to one episode, its outage and crashes are added.
+func suspects(linked, all []Fault) []Group {
+	if isOneEpisode(linked) {
+		groups := Grouped(xslices.Filter(all, func(f Fault) bool { return Together(f, linked[0]) }))
+		return slices.DeleteFunc(groups, Group.IsIncidental)
 	}
-	if len(rows) == 0 && len(near) > 0 {
-		rows = append(rows, Row{unknown, "not found; nothing in the run links a fault to the violation, or rules one out"})
+	groups := Grouped(linked)
+	return groups[:min(len(groups), maxLinked)]
+}
+
+func isOneEpisode(faults []Fault) bool {
+	isApart := func(f Fault) bool { return f.Part() == episode.Part{} || !Together(f, faults[0]) }
+	return len(faults) > 0 && !slices.ContainsFunc(faults, isApart)
+}
+
+// suspectRows tells some faults as one story if they have acted together, and otherwise as alternatives.
+func (s *scene) suspectRows(groups []Group) (rows []Row) {
+	first, last := groups[0][0], groups[len(groups)-1][0]
+	areRivals := !Together(first, last) && !s.prolongsLease(last, first)
+	if !areRivals {
+		groups = inOrder(groups)
+	}
+	for i, g := range groups {
+		text := g.String() + g[0].Loss(s.violation.Key, "")
+		if areRivals && i > 0 {
+			text = "or " + text
+		}
+		rows = append(rows, Row{likely, text})
+	}
+	if story := Story(groups); story != "" && !areRivals {
+		rows = slices.Insert(rows, 0, Row{likely, story + ":"})
+	}
+	return rows
+}
+
+func (s *scene) evidenceRows(faults []Fault) (rows []Row) {
+	run := s.run
+	shown := suspects(xslices.Filter(faults, func(f Fault) bool { return f.Linked }), faults)
+	near := xslices.Filter(faults, func(f Fault) bool {
+		isShown := slices.ContainsFunc(slices.Concat(shown...), func(other Fault) bool { return other.Fault == f.Fault })
+		return !isShown && (f.Linked || f.distance <= recently)
+	})
+	switch restart, restarted := s.finalRestart(); {
+	case len(shown) > 0:
+		rows = s.suspectRows(shown)
+	case restarted:
+		rows = []Row{{likely, RestartText(run, restart)}}
+	case driverrun.IsScenario(run.Manifest):
+		return s.stepRows(faults)
+	case len(near) > 0:
+		rows = []Row{{named, "not found; nothing in the run links a fault to the violation, or rules one out"}}
 	}
 	switch families := xslices.Distinct(xslices.Map(near, Fault.Noun)); {
 	case len(near) > 1:

@@ -54,8 +54,7 @@ func TestEvidence(t *testing.T) {
 				fault("clock", 8000, 9500, "n2"), fault("kill", 9100, 9500, "n2")),
 			[]Row{
 				{likely, `power loss of n1 at 1.500 s, which tore an unsynced change to n1's file "k1": 24 bytes written`},
-				{"", `power loss of n1 at 0.500 s, which lost an unsynced change to n1's file "k0": 1 byte written`},
-				{coincident, "2 faults (latency, wrong clock)"},
+				{coincident, "3 faults (latency, wrong clock, power loss)"},
 			},
 		},
 		"a fault of the reader's node is linked": {
@@ -64,11 +63,11 @@ func TestEvidence(t *testing.T) {
 		},
 		"the failover after a lost write comes before the reader's faults": {
 			runWith(ofLeader, fault("partition", 7000, 9500, "n2")),
-			[]Row{{likely, "partition of n3 from 1.005 s to 6.000 s"}, {coincident, "partition of n2 from 7.000 s to 9.500 s"}},
+			[]Row{{likely, "partition of n3 from 1.005 s to 6.000 s, while it led"}, {coincident, "partition of n2 from 7.000 s to 9.500 s"}},
 		},
 		"a fault that is only near": {
 			runWith(fault("clock", 8000, 9500, "n2")),
-			[]Row{{unknown, "not found; nothing in the run links a fault to the violation, or rules one out"}, {coincident, "wrong clock on n2 from 8.000 s to 9.500 s"}},
+			[]Row{{named, "not found; nothing in the run links a fault to the violation, or rules one out"}, {coincident, "wrong clock on n2 from 8.000 s to 9.500 s"}},
 		},
 		"no fault":                  {runWith(), []Row{{coincident, "no fault"}}},
 		"no fault in simulation":    {simulated, []Row{{coincident, "no fault, but the simulation also delays messages and goroutines at random"}}},
@@ -88,7 +87,7 @@ func TestFaultDuringAFailedUpdateIsLinked(t *testing.T) {
 	run := runWith(fault("pause", 1010, 1020, "n3"), fault("pause", 2010, 2020, "n3"), fault("pause", 2030, 2040, "n4"), fault("pause", 8500, 8900, "n2"))
 	run.History.Operations = []history.Operation{swap(6, 1000*ms), swap(7, 2000*ms), read}
 	rows := Of(run, anomaly.Violation{Anomaly: anomaly.PhantomRead, Key: "k", Witness: []history.Operation{read}}).Rows
-	want := []Row{{likely, "pause of n3 from 2.010 s to 2.020 s"}, {coincident, "pause of n2 from 8.500 s to 8.900 s"}}
+	want := []Row{{likely, "pause of n3 from 2.010 s to 2.020 s"}, {coincident, "3 faults (pause)"}}
 	if diff := cmp.Diff(want, rows); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -99,7 +98,7 @@ func TestWrongClockDuringAFailedUpdateIsNoEvidence(t *testing.T) {
 	write := history.Operation{Node: "n3", Kind: history.Write, Key: "k", Input: history.Ints(7), Invoke: 2000 * ms, Complete: 2100 * ms, Outcome: history.Fail}
 	run := runWith(fault("clock", 1000, 2500, "n3"))
 	run.History.Operations = []history.Operation{write, read}
-	if rows := Of(run, anomaly.Violation{Anomaly: anomaly.PhantomRead, Key: "k", Witness: []history.Operation{read}}).Rows; rows[0].Label != unknown {
+	if rows := Of(run, anomaly.Violation{Anomaly: anomaly.PhantomRead, Key: "k", Witness: []history.Operation{read}}).Rows; rows[0].Label != named {
 		t.Errorf("got %v", rows)
 	}
 }
@@ -127,7 +126,7 @@ func TestReplaysComeBeforeEvidence(t *testing.T) {
 		{Cause{}, []Row{{needed, "nothing that was injected; it also happens without faults, delays and unusual settings"}}},
 		{
 			Cause{Undecided: 30, Injected: 72, Replays: 4, Open: []string{"wrong clock 21", "partition 9"}},
-			[]Row{{unknown, "not found; 4 replays did not rule out 30 of 72 injected events (wrong clock 21, partition 9)"}},
+			[]Row{{named, "not found; 4 replays did not rule out 30 of 72 injected events (wrong clock 21, partition 9)"}},
 		},
 	} {
 		c.cause.Anomaly, c.cause.Time = lostWrite.Anomaly, lostWrite.At()
@@ -163,7 +162,8 @@ func TestCrashIsExplainedByItsOwnFiles(t *testing.T) {
 	loss[0].Nodes = []string{"n1", "n2", "n3"}
 	for node, clause := range map[string]string{"n2": `, which lost an unsynced change to n2's file "state": 2 bytes written`, "n3": ""} {
 		got := Of(runWith(loss), anomaly.Violation{Anomaly: anomaly.NoRestart, Node: node, Time: 600 * ms}).Rows
-		if diff := cmp.Diff([]Row{{likely, "power loss of n1, n2 and n3 at 0.500 s" + clause}}, got); diff != "" {
+		want := []Row{{likely, "power loss of n1, n2 and n3 at 0.500 s" + clause}, {changed, node + " restarted at 0.600 s"}}
+		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", node, diff)
 		}
 	}

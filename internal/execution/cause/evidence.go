@@ -8,6 +8,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
+	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
@@ -15,8 +17,21 @@ import (
 const (
 	// recently is how long a fault still coincides with a violation after its end. Leaders take seconds to come back.
 	recently = 5 * time.Second
-	// lingering is how long a node counts as affected after a partition or a pause.
+	// lingering is how long a node counts as affected after a fault, and an update as not yet safe.
 	lingering = time.Second
+)
+
+// A fit says how well a fault explains a violation.
+type fit int
+
+const (
+	unrelated fit = iota
+	// possible means that it has hit a node of the violation at some time while that went wrong.
+	possible
+	// timely means that it has hit such a node at the moment of the update or the answer, or of the crash or the outage.
+	timely
+	// specific means that it has also done what this anomaly takes, such as destroying data or reversing timestamps.
+	specific
 )
 
 // A Fault is one that began before a violation was complete.
@@ -24,157 +39,148 @@ type Fault struct {
 	incident.Incident
 	// Lost is the [history.Activity.Lost] of a power loss.
 	Lost []string
-	// Linked reports whether it destroyed data between the last operations of the witness, or hit their nodes meanwhile.
+	// Linked reports whether the run's evidence points to it.
 	Linked bool
+	// TooEarly reports whether it began while all was still well, or before the update that was missed.
+	TooEarly bool
 
+	fit      fit
 	crashed  string        // the node, if the violation is its crash
-	destroys bool          // data on a disk, and is linked for that reason
-	distance time.Duration // from its end to those operations
-	gap      time.Duration // from the nearest of them to its start or end
+	ofLeader bool          // whether one of its victims led when it began
+	distance time.Duration // from its end to the time at which all was still well
+	gap      time.Duration // from its start or end to the nearest moment that matters
 }
+
+// Part returns the part of an episode that the fault belongs to, if any.
+func (f Fault) Part() episode.Part { return cue.PartOf(f.Event) }
+
+// Together reports whether two faults are the same, or belong to the harm that one episode has done.
+func Together(a, b Fault) bool {
+	if a.Part() == (episode.Part{}) || b.Part() == (episode.Part{}) {
+		return a.Fault == b.Fault
+	}
+	return a.Episode == b.Episode && a.promotes() == b.promotes()
+}
+
+func (f Fault) promotes() bool { return f.Part().Purpose == episode.Promotions }
 
 // Faults returns the faults that can have caused a violation, the most suspect first.
-func Faults(run *history.Run, v anomaly.Violation) (faults []Fault) {
-	decisive, end := decisiveOperations(run, v)
-	for _, f := range incident.Until(run.Events, history.Never) {
-		if f.Type == history.Inject && f.Begin <= end {
-			faults = append(faults, newFault(f))
+func (q *Inquiry) Faults(v anomaly.Violation) []Fault { return q.sceneOf(v).faults() }
+
+func (s *scene) faults() (faults []Fault) {
+	for _, injected := range s.injected {
+		if injected.Begin <= s.end {
+			faults = append(faults, s.newFault(injected))
 		}
-	}
-	for i := range faults {
-		faults[i].relate(decisive)
-		if len(v.Witness) == 0 {
-			faults[i].crashed = decisive[0].Node
-		}
-	}
-	if update, found := failedUpdate(run, v); found {
-		linkDuring(faults, update)
-	}
-	if len(decisive) > 1 && slices.Contains(ofForgetting, v.Anomaly) {
-		linkFailover(faults, decisive[0])
-	}
-	tier := func(f Fault) int {
-		switch {
-		case f.destroys:
-			return 0
-		case f.Linked:
-			return 1
-		}
-		return 2
 	}
 	slices.SortStableFunc(faults, func(a, b Fault) int {
-		return cmp.Or(cmp.Compare(tier(a), tier(b)), cmp.Compare(a.distance, b.distance), cmp.Compare(a.gap, b.gap))
+		return cmp.Or(cmp.Compare(b.fit, a.fit), cmp.Compare(a.distance, b.distance), cmp.Compare(a.gap, b.gap))
 	})
-	return faults
+	s.link(faults)
+	linked := xslices.Filter(faults, func(f Fault) bool { return f.Linked })
+	return append(linked, xslices.Filter(faults, func(f Fault) bool { return !f.Linked })...)
 }
 
-// ofForgetting are the anomalies of a system that has forgotten an update.
-var ofForgetting = []anomaly.Name{anomaly.LostCommit, anomaly.OffsetReused, anomaly.OffsetWentBack, anomaly.DoubleSwap, anomaly.DuplicateID}
-
-// linkFailover links the fault that took the leader away at the time of a forgotten update, if there is one. Partitions
-// and pauses that only hit the client which noticed the loss are then no longer linked.
-func linkFailover(faults []Fault, update history.Operation) {
-	failover := slices.IndexFunc(faults, func(f Fault) bool {
-		return f.TakesLeader() != "" && f.Begin <= update.Complete+lingering && update.Invoke <= f.End
-	})
-	if failover < 0 {
+// link links the sorted faults that fit best. Those that are merely possible are evidence only if they have no rival.
+func (s *scene) link(faults []Fault) {
+	if len(faults) == 0 || faults[0].fit == unrelated {
+		return
+	}
+	best := xslices.Filter(faults, func(f Fault) bool { return f.fit == faults[0].fit })
+	hasRival := slices.ContainsFunc(best, func(f Fault) bool { return !Together(f, best[0]) })
+	_, restarted := s.finalRestart()
+	if best[0].fit == possible && (hasRival || restarted || s.symptom == mishap) {
 		return
 	}
 	for i, f := range faults {
-		faults[i].Linked = i == failover || f.Linked && (f.Of().Ends || f.Begin <= update.Complete)
+		faults[i].Linked = i < len(best) || slices.ContainsFunc(best, func(outage Fault) bool { return s.prolongsLease(f, outage) })
 	}
 }
 
-// failedUpdate returns the failed update whose value a phantom read has returned. No witness has a failed operation.
-func failedUpdate(run *history.Run, v anomaly.Violation) (update history.Operation, found bool) {
-	if v.Anomaly != anomaly.PhantomRead || len(v.Witness) != 1 {
-		return update, false
-	}
-	read := v.Witness[0]
-	values := v.Elements
-	if len(values) == 0 {
-		values = read.Output.Ints()
-	}
-	for o := range run.History.Each() {
-		failedBefore := o.Outcome == history.Fail && o.Key == read.Key && o.Invoke <= read.Complete
-		if failedBefore && o.Input.Len() > 0 && slices.Contains(values, o.Input.At(o.Input.Len()-1)) {
-			return *o, true
+func (s *scene) newFault(injected incident.Incident) Fault {
+	f := Fault{Incident: injected}
+	if f.Heal != nil {
+		f.End = f.Heal.Time // Even an instant fault is a suspect until then.
+		if f.Heal.Activity != nil {
+			f.Lost = f.Heal.Activity.Lost
 		}
 	}
-	return update, false
-}
-
-// linkDuring links the faults that hit an update's node while it ran, if there are any, in place of all others. A wrong
-// clock does not hold a request up, so its overlap shows nothing.
-func linkDuring(faults []Fault, update history.Operation) {
-	during := func(f Fault) bool {
-		return f.Of().On != history.OnClocks && f.Begin <= update.Complete && update.Invoke <= f.End && f.hits(update.Node)
-	}
-	if !slices.ContainsFunc(faults, during) {
-		return
-	}
-	for i, f := range faults {
-		faults[i].Linked, faults[i].destroys = during(f), false
-	}
-}
-
-func newFault(injected incident.Incident) Fault {
-	f := Fault{Incident: injected}
-	if f.Heal == nil {
-		return f
-	}
-	f.End = f.Heal.Time // Even an instant fault is a suspect until then.
-	if f.Heal.Activity != nil {
-		f.Lost = f.Heal.Activity.Lost
+	f.ofLeader = slices.Contains(f.Nodes, cmp.Or(f.Leader, s.leaders.at(f.Begin-1).leader))
+	f.TooEarly = f.Begin < s.since
+	f.distance = max(s.since-f.End, f.Begin-s.at, 0)
+	f.gap = min((f.Begin - s.since).Abs(), (f.Begin - s.at).Abs(), (f.End - s.at).Abs())
+	switch s.symptom {
+	case wrongAnswer:
+		f.fit = s.fitToAnswer(f)
+		if s.destroys(f) {
+			f.gap = f.Begin - s.since // The first one has the best chance to find the update unsynced.
+		}
+	case mishap:
+		f.fit = s.fitToMishap(f)
+		if len(s.nodes) == 1 {
+			f.crashed = s.nodes[0]
+		}
+	case outage:
+		f.fit = s.fitToOutage(f)
 	}
 	return f
 }
 
-// decisiveOperations returns the last two operations of the witness, which usually are an update and the read that has missed
-// it, and the end of the violation. For a violation without a witness, it makes up an operation on the node that crashed then.
-func decisiveOperations(run *history.Run, v anomaly.Violation) (operations []history.Operation, end time.Duration) {
-	end = v.At()
-	if end == 0 && len(run.Events) > 0 {
-		end = run.Events[len(run.Events)-1].Time
+func (s *scene) fitToMishap(f Fault) fit {
+	switch {
+	case !disrupts(f.Incident) || !hits(f.Incident, s.nodes...):
+		return unrelated
+	case !f.overlaps(s.at-lingering, s.at):
+		return possible
+	case f.Of().Ends && f.Fault == s.lastEnd().Fault:
+		return specific
 	}
-	operations = v.Witness[max(len(v.Witness)-2, 0):]
-	if len(operations) > 0 {
-		return xslices.Map(operations, func(o history.Operation) history.Operation {
-			if o.Outcome == history.Info {
-				o.Complete = o.Invoke
-			}
-			return o
-		}), end
-	}
-	moment := history.Operation{Invoke: end, Complete: end}
-	crash := xslices.Find(run.Events, func(e history.Event) bool { return e.Type == history.Crash && e.Time == end })
-	moment.Node = cmp.Or(v.Node, cmp.Or(crash.Nodes...)) // The results of earlier releases name no node.
-	return []history.Operation{moment}, end
+	return timely
 }
 
-// relate sets the fields that depend on the decisive operations.
-func (f *Fault) relate(decisive []history.Operation) {
-	family, from := f.Of(), decisive[0].Invoke
-	f.distance, f.gap = from-min(f.End, from), history.Never
-	damages := len(f.Lost) > 0 || rowof.Family(family).LosesSyncedData()
-	f.destroys = damages && len(decisive) > 1 && f.Begin >= from
-	if f.destroys {
-		f.Linked, f.gap = true, f.Begin-from // the first one has the best chance to find the update unsynced
-		return
+// lastEnd returns the last fault that has ended one of the scene's nodes, or a zero one.
+func (s *scene) lastEnd() (last incident.Incident) {
+	for _, f := range s.injected {
+		if f.Of().Ends && f.Begin <= s.at && hits(f, s.nodes...) {
+			last = f
+		}
 	}
-	for _, o := range decisive {
-		f.gap = min(f.gap, (o.Invoke - f.Begin).Abs(), (f.End - o.Invoke).Abs())
-		during := f.Begin <= o.Complete && o.Invoke-lingering <= f.End || family.Ends && f.Begin >= from
-		disrupts := during && (family.Away || family.Cuts || family.Exits)
-		holdsMessage := f.Write != nil && o.Invoke <= f.Begin && f.Begin <= o.Complete // such as a lost reply
-		f.Linked = f.Linked || (disrupts || holdsMessage) && f.hits(o.Node)
-	}
+	return last
 }
 
-// hits reports whether a node is a victim, or is on the smaller side of a partition.
-func (f *Fault) hits(node string) bool {
-	if len(f.Nodes) > 0 {
-		return slices.Contains(f.Nodes, node)
+// fitToOutage looks at the start of an outage. The faults after that have only met a system that was already down.
+func (s *scene) fitToOutage(f Fault) fit {
+	if f.Of().On == history.OnClocks || f.OnlyClients() || !f.overlaps(s.since-lingering, s.at) {
+		return unrelated
 	}
-	return slices.ContainsFunc(f.Directed(), func(l history.Link) bool { return l.From == node || l.To == node })
+	switch {
+	case rowof.Family(f.Of()).OnlyDelays || f.End < s.since:
+		return possible
+	case s.nodes == nil || hits(f.Incident, s.nodes...):
+		return specific
+	}
+	return timely // A node may depend on the victims.
+}
+
+func (f Fault) overlaps(from, to time.Duration) bool { return f.Begin <= to && from <= f.End }
+
+// takesAway reports whether a fault keeps its victims from the other nodes.
+func takesAway(f incident.Incident) bool {
+	family := f.Of()
+	return family.Away || family.Cuts && !f.OnlyClients()
+}
+
+// disrupts reports whether a fault does more to its victims than to delay them or change their clocks.
+func disrupts(f incident.Incident) bool {
+	family := f.Of()
+	return family.Away || family.Cuts || family.Exits || family.Instant
+}
+
+// hits reports whether one of the nodes is a victim, or is on the smaller side of a partition.
+func hits(f incident.Incident, nodes ...string) bool {
+	victims := f.Nodes
+	if len(victims) == 0 {
+		victims = xslices.FlatMap(f.Directed(), func(l history.Link) []string { return []string{l.From, l.To} })
+	}
+	return slices.ContainsFunc(nodes, func(node string) bool { return slices.Contains(victims, node) })
 }

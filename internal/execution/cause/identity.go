@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
@@ -33,12 +34,16 @@ func neededKinds(run *history.Run, v anomaly.Violation) (kinds []identity.Kind, 
 	if len(kinds) > 0 {
 		return kinds, true
 	}
-	if faults := Faults(run, v); !replayed && len(faults) > 0 && faults[0].Linked {
-		return []identity.Kind{identity.Of(faults[0].Event)}, true // which the summary calls the likely cause
+	scene := In(run).sceneOf(v)
+	faults := scene.faults()
+	linked := xslices.Filter(faults, func(f Fault) bool { return f.Linked })
+	if replayed {
+		linked = c.stillLinked(faults)
 	}
-	// The final restart takes place only if the reads just before it have found nothing amiss.
-	restart := xslices.Find(run.Events, func(e history.Event) bool { return e.Type == history.Restart })
-	if !replayed && restart.Took > 0 && restart.Time-restart.Took <= v.At() {
+	if len(linked) > 0 {
+		return []identity.Kind{identity.Of(Grouped(linked)[0][0].Event)}, true // which the summary calls the likely cause
+	}
+	if _, restarted := scene.finalRestart(); restarted && !replayed {
 		return []identity.Kind{identity.Restart}, true
 	}
 	left := *run
@@ -46,7 +51,7 @@ func neededKinds(run *history.Run, v anomaly.Violation) (kinds []identity.Kind, 
 		return !replayed || e.Type == history.Restart && c.Restart || e.Type == history.Inject && slices.Contains(c.Faults, e.Fault)
 	})
 	kinds = identity.Before(&left, v.At())
-	if replayed && c.Undecided == 0 {
+	if replayed && c.Undecided == 0 || driverrun.IsScenario(run.Manifest) { // whose steps are its cause
 		return kinds, true
 	}
 	return nil, len(kinds) == 0

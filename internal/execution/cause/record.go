@@ -25,6 +25,8 @@ type Record struct {
 type Cause struct {
 	Anomaly anomaly.Name  `json:"anomaly"`
 	Time    time.Duration `json:"time_ns"` // of the violation
+	// Story tells the faults among the Events in one sentence, if there are several.
+	Story string `json:"story,omitempty"`
 	// Events are those that were needed or probably were, the most certain first. Undecided counts the others that are left.
 	Events    []Event `json:"events"`
 	Undecided int     `json:"undecided"`

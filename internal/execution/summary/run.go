@@ -206,11 +206,3 @@ func (s *Summary) AddFrequent(label, noun string, reasons map[string]int) {
 func Announce(out io.Writer, system, title, dir string) {
 	oneline.Fprintf(out, "%s: %s (%s); see %s\n", system, Fail, title, PathOf(dir).Text)
 }
-
-// Preview prints a violation's sentence, so that the user can study it while the run is shrunk or explained.
-func Preview(out io.Writer, v anomaly.Violation) {
-	const previewLines, columns = 4, maxColumns - testIndent
-	for _, line := range firstLines(Wrap("  ", "  ", v.Sentence, columns), previewLines, columns) {
-		fmt.Fprintln(out, line)
-	}
-}

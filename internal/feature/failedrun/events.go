@@ -12,17 +12,17 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/cause"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
-	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 // An event is something that the simulation has injected, and that a replay can leave out. One of the last five fields is set.
 type event struct {
 	weight
-	fault   *cause.Fault
+	faults  cause.Group
 	delay   *inspect.Delay // the most suspect one of its site
 	loss    string         // the caller whose unsynced changes were lost
 	setting *inspect.Setting
@@ -30,7 +30,19 @@ type event struct {
 }
 
 // destroyedData reports whether the event is a power loss that is linked to the witness, and has discarded a change.
-func (e event) destroyedData() bool { return e.fault != nil && e.fault.Linked && len(e.fault.Lost) > 0 }
+func (e event) destroyedData() bool { return e.isLinked() && len(e.faults[0].Lost) > 0 }
+
+func (e event) isLinked() bool {
+	return e.faults.IsLinked()
+}
+
+// part returns the part of an episode that the event is, or a zero one.
+func (e event) part() episode.Part {
+	if e.faults == nil {
+		return episode.Part{}
+	}
+	return e.faults[0].Part()
+}
 
 // These are the probabilities that the most suspect event of a kind is needed. They fall with an event's rank.
 const (
@@ -45,22 +57,30 @@ const delayFamily = "goroutine delay"
 
 // events lists what was injected before the case's violation.
 func (c *Case) events(trace inspect.Trace) (events []event) {
-	faults, firstLoss := cause.Faults(c.Run, c.Violation), history.Never
-	for rank := range faults {
-		f, prior := &faults[rank], faultPrior
-		f.Lost = trace.Lost[f.Fault]
-		if len(f.Lost) > 0 {
+	faults, firstLoss := cause.In(c.Run).Faults(c.Violation), history.Never
+	for i, f := range faults {
+		if faults[i].Lost = trace.Lost[f.Fault]; len(faults[i].Lost) > 0 {
 			firstLoss = min(firstLoss, f.Begin)
 		}
-		if f.Linked {
-			prior = linkedFaultPrior
+	}
+	for rank, group := range cause.Grouped(faults) {
+		f := group[0]
+		w := weight{prior: faultPrior / float64(rank+1), worth: 1, begins: f.Begin, acts: f.Begin, family: f.Noun()}
+		for _, other := range group {
+			w.begins, w.acts = min(w.begins, other.Begin), max(w.acts, other.Begin)
 		}
-		events = append(events, event{weight: weight{prior / float64(rank+1), 1, f.Begin, f.Begin, f.Noun()}, fault: f})
+		if group.IsLinked() {
+			w.prior = linkedFaultPrior / float64(rank+1)
+		}
+		if cause.Together(f, faults[0]) && !group.IsIncidental() {
+			w.prior = max(w.prior, faultPrior)
+		}
+		events = append(events, event{weight: w, faults: group})
 	}
 	callers := trace.Injected.Losses
 	for _, caller := range callers {
 		rank := slices.IndexFunc(faults, func(f cause.Fault) bool { return f.Loss("", caller) != "" })
-		w := weight{lossPrior / float64(len(callers)*len(faults)+1), 1, min(firstLoss, c.At()), 0, ""}
+		w := weight{lossPrior / float64(len(callers)*len(faults)+1), 1 / math.Sqrt(float64(len(callers))), min(firstLoss, c.At()), 0, ""}
 		if rank >= 0 {
 			w.prior, w.acts = lossPrior/float64(rank+1)/math.Sqrt(float64(len(callers))), faults[rank].Begin
 		}
@@ -117,8 +137,8 @@ func (c *Case) suspectDelays(delays []inspect.Delay, faults []cause.Fault) []ins
 
 // selection returns what a replay with the kept events injects. A kind of which all are kept is not restricted, so that
 // the replay stays exact.
-func selection(events []event, kept []int) inspect.Selection {
-	only := inspect.Selection{Faults: []int{}, NoRestart: true}
+func (c *Case) selection(events []event, kept []int) inspect.Selection {
+	only := inspect.Selection{Faults: []int{}, Parts: c.parts(events, kept), NoRestart: true}
 	var delays, losses, settings []string
 	for i, e := range events {
 		add := func(names, restricted *[]string, name string) {
@@ -135,10 +155,10 @@ func selection(events []event, kept []int) inspect.Selection {
 			add(&delays, &only.Delays, e.delay.Site)
 		case e.setting != nil:
 			add(&settings, &only.Settings, e.setting.Name)
-		case e.fault == nil:
+		case e.faults == nil:
 			add(&losses, &only.Losses, e.loss)
 		case slices.Contains(kept, i):
-			only.Faults = append(only.Faults, e.fault.Fault)
+			only.Faults = append(only.Faults, xslices.Map(e.faults, func(f cause.Fault) int { return f.Fault })...)
 		}
 	}
 	fill := func(restricted *[]string, names []string) {
@@ -156,8 +176,7 @@ func selection(events []event, kept []int) inspect.Selection {
 func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Event {
 	switch d := e.delay; {
 	case e.restart:
-		nodes := "all nodes" + topology.Of(c.Run.Manifest).ExceptDependencies(c.Run.Nodes())
-		return cause.Event{Text: "kill and restart of " + nodes + " after the load, at " + incident.Seconds(e.begins), Kind: identity.Restart, Time: e.begins}
+		return cause.Event{Text: cause.RestartText(c.Run, e.begins), Kind: identity.Restart, Time: e.begins}
 	case e.setting != nil:
 		return cause.Event{Text: e.setting.Text}
 	case d != nil && d.Site == "":
@@ -170,8 +189,8 @@ func (c *Case) describe(e event, losses []string, trace inspect.Trace) cause.Eve
 		text := fmt.Sprintf("%s of %s delayed by %.1f ms at %s, %s in %s", who, d.Node, d.Length.Seconds()*1000, incident.Seconds(d.Time), d.Where, d.Caller)
 		return cause.Event{Text: text, Calls: []string{d.Caller}, Node: d.Node, Time: d.Time}
 	}
-	f := e.fault
-	described := cause.Event{Text: f.String(), Kind: identity.Of(f.Event), Node: cmp.Or(f.Nodes...), Time: f.Begin}
+	f := &e.faults[0]
+	described := cause.Event{Text: e.faults.String(), Kind: identity.Of(f.Event), Node: cmp.Or(f.Nodes...), Time: f.Begin}
 	if f.Moment != nil && f.Moment.Writer != "" {
 		if point, err := faulttext.ParsePoint(f.Moment.Site); err == nil && point.Any == "" {
 			described.Node, described.Calls = f.Moment.Writer, []string{inspect.DescribeCall("?", path.Base(point.File), point.Line)}

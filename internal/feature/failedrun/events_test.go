@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/cause"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -82,7 +83,8 @@ func TestEventsAreSelectedAndDescribed(t *testing.T) {
 		{[]int{0, 2, 4}, inspect.Selection{Faults: []int{2}, Delays: []string{"b.go:2"}, Settings: []string{}, NoRestart: true}},
 		{nil, inspect.Selection{Faults: []int{}, Delays: []string{}, Losses: []string{}, Settings: []string{}, NoRestart: true}},
 	} {
-		if diff := cmp.Diff(s.want, selection(events, s.kept)); diff != "" {
+		s.want.Parts = []episode.Part{}
+		if diff := cmp.Diff(s.want, c.selection(events, s.kept)); diff != "" {
 			t.Errorf("keeping %v (-want +got):\n%s", s.kept, diff)
 		}
 	}
@@ -116,7 +118,7 @@ func TestReplaysCanLeaveOutTheFinalRestart(t *testing.T) {
 		Violation: anomaly.Violation{Time: 6 * time.Second},
 	}
 	events := c.events(inspect.Trace{})
-	if len(events) != 1 || selection(events, []int{0}).NoRestart || !selection(events, nil).NoRestart {
+	if len(events) != 1 || c.selection(events, []int{0}).NoRestart || !c.selection(events, nil).NoRestart {
 		t.Fatalf("the restart cannot be selected among %+v", events)
 	}
 	if found := c.conclude(events, nil, needing(1), inspect.Trace{}); len(found.Events) > 0 {

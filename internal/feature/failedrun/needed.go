@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/cause"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -43,17 +44,15 @@ const (
 )
 
 // needed replays a case without some of the events that it injected, and returns those that it could not do without.
-func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) cause.Cause {
+func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) findings {
 	events, began := c.events(trace), time.Now()
-	search := newReduction(xslices.Map(events, func(e event) weight { return e.weight }))
+	search := newReduction(xslices.Map(events, func(e event) weight { return e.weight }), hunches(events)...)
 	var left atomic.Int64
 	left.Store(int64(len(events)))
 	defer r.progress.Show(func() string {
 		return fmt.Sprintf("looking for the cause: %d of %s left", left.Load(), plural.Count(len(events), "injected event"))
 	})()
-	failing, replays := c.briefPlan(), 0
-	failing.End = c.At() + endMargin
-	failing.OnlyFaults = len(c.Violation.Witness) > 0 && c.At() < c.Run.PhaseBegins(history.Recovery)
+	failing, replays := c.shortestPlan(events), 0
 	for replays < limit.replays && (time.Since(began) < limit.time || replays < leastReplays && time.Since(began) < limit.patience) {
 		batch := search.next(min(r.parallel, maxBatch))
 		plans := make([]inspect.Plan, len(batch))
@@ -63,18 +62,16 @@ func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) cause.Cau
 			kept := search.without(a)
 			replays, plans[i] = replays+1, failing
 			if a.exactUntil == 0 {
-				plans[i].Seed, plans[i].At = uint64(replays), branchTime(events, kept)
+				plans[i].Seed, plans[i].At = uint64(replays), c.branchTime(events, kept)
 			}
-			plans[i].Only = selection(events, kept)
+			plans[i].Only = c.selection(events, kept)
 			if plans[i].Only.Losses != nil {
 				plans[i].Spans = []history.Interval{{}} // which makes the callers known
 			}
 			all.Go(func() {
-				outcome := r.pool.Inspect(spec.Trial{Replay: c.Run.Dir}, &plans[i])
-				defer outcome.Discard()
-				judged := judge(outcome, c.Violation.Anomaly)
-				batch[i].failed = slices.ContainsFunc(judged.Failures, func(v anomaly.Violation) bool { return cause.MayBeOneFinding(v, c.Violation) })
-				if !batch[i].failed && judged.Verdict == "" {
+				failed, checked := r.recurs(c, plans[i])
+				batch[i].failed = failed
+				if !failed && !checked {
 					broken.Store(true)
 				}
 			})
@@ -91,13 +88,43 @@ func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) cause.Cau
 			left.Store(int64(len(search.kept)))
 		}
 	}
-	found := c.conclude(events, search.kept, search.need(), trace)
-	found.Replays = replays
+	found := findingsOf(events, search, replays)
+	if _, followsEpisodes := c.firstEpisode(); followsEpisodes {
+		r.singleOutCrashes(c, &found)
+	}
 	return found
 }
 
+// recurs reports whether a replay has the case's finding, and whether it has any verdict.
+func (r *replayers) recurs(c *Case, plan inspect.Plan) (failed, checked bool) {
+	outcome := r.pool.Inspect(spec.Trial{Replay: c.Run.Dir}, &plan)
+	defer outcome.Discard()
+	judged := judge(outcome, c.Violation.Anomaly)
+	failed = slices.ContainsFunc(judged.Failures, func(v anomaly.Violation) bool { return cause.MayBeOneFinding(v, c.Violation) })
+	return failed, judged.Verdict != ""
+}
+
+// shortestPlan returns a plan that ends a replay once it has had the chance to show the violation. The faults that were
+// in force then keep their length, because a violation of a bound takes time.
+func (c *Case) shortestPlan(events []event) inspect.Plan {
+	plan := c.briefPlan()
+	if _, found := c.firstEpisode(); found { // The replay ends with its last episode, and the final reads replace those of later ones.
+		return plan
+	}
+	plan.End = c.At()
+	hasWitness := len(c.Violation.Witness) > 0
+	for _, f := range xslices.FlatMap(events, func(e event) []cause.Fault { return e.faults }) {
+		if !hasWitness && f.Over() {
+			plan.End = max(plan.End, f.End)
+		}
+	}
+	plan.End += endMargin
+	plan.OnlyFaults = hasWitness && c.At() < c.Run.PhaseBegins(history.Recovery)
+	return plan
+}
+
 // branchTime returns a time before all kept events.
-func branchTime(events []event, kept []int) time.Duration {
+func (c *Case) branchTime(events []event, kept []int) time.Duration {
 	first := history.Never
 	for _, i := range kept {
 		if events[i].loss == "" { // which needs a power loss
@@ -107,19 +134,28 @@ func branchTime(events []event, kept []int) time.Duration {
 	if first == history.Never {
 		return 0
 	}
+	if at, found := c.firstEpisode(); found {
+		first = min(first, at)
+	}
 	return max(first-branchMargin, 0)
 }
 
 // conclude describes the kept events. Need is as of [reduction.need].
 func (c *Case) conclude(events []event, kept []int, need func(...int) float64, trace inspect.Trace) cause.Cause {
-	left := selection(events, kept)
+	left := c.selection(events, kept)
 	found := cause.Cause{Anomaly: c.Violation.Anomaly, Time: c.Violation.At(), Injected: len(events), Faults: left.Faults, Restart: !left.NoRestart}
 	kept = slices.SortedStableFunc(slices.Values(kept), func(a, b int) int { return cmp.Compare(min(need(b), certain), min(need(a), certain)) })
 	losses := xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].loss, events[i].loss != "" && need(i) >= likelierThanNot })
+	var named []int
 	name := func(prefix string, oneOf ...int) {
 		described := c.describe(events[oneOf[0]], losses, trace)
 		described.Text, described.Needed = prefix+described.Text, need(oneOf...) >= certain
+		isOtherFault := func(i int) bool { return events[i].faults != nil && !promotes(events[i]) && need(i) >= likely }
+		if promotes(events[oneOf[0]]) && slices.ContainsFunc(kept, isOtherFault) {
+			described.Kind = "" // They have only shown what the other fault did.
+		}
 		found.Events = append(found.Events, described)
+		named = append(named, oneOf[0])
 	}
 	for _, family := range xslices.Distinct(xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].family, events[i].family != "" })) {
 		members := xslices.Filter(kept, func(i int) bool { return events[i].family == family })
@@ -133,7 +169,22 @@ func (c *Case) conclude(events []event, kept []int, need func(...int) float64, t
 			found.Undecided, found.Open = found.Undecided+open, append(found.Open, fmt.Sprint(family, " ", open))
 		}
 	}
+	found.Story = story(events, kept, named)
 	isNeeded := func(e cause.Event) bool { return e.Needed }
 	found.Events = append(xslices.Filter(found.Events, isNeeded), slices.DeleteFunc(slices.Clone(found.Events), isNeeded)...)
 	return found
+}
+
+func promotes(e event) bool { return e.part().Purpose == episode.Promotions }
+
+// story tells the named faults, with the kept ones that set the scene for them in their episodes.
+func story(events []event, kept, named []int) string {
+	named = xslices.Filter(named, func(i int) bool { return events[i].faults != nil })
+	return cause.Story(xslices.FilterMap(kept, func(i int) (cause.Group, bool) {
+		faults := events[i].faults
+		setsScene := faults != nil && !faults.IsIncidental() && slices.ContainsFunc(named, func(other int) bool {
+			return cause.Together(faults[0], events[other].faults[0])
+		})
+		return faults, slices.Contains(named, i) || setsScene
+	}))
 }

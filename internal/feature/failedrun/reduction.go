@@ -23,9 +23,15 @@ type reduction struct {
 	tried    []attempt
 	current  int // the attempts from this one on started from the last failing run
 	controls int
+	hunches  [][]int  // sets of events that may suffice, which are tried first
 	untried  []string // the families that no attempt has left out as a whole, the least suspect first
 	finished bool     // all kept events are certain
 	random   *rand.Rand
+
+	// The last failing run is the original until faithfulUntil. droppedAt has that time for the moment at which each
+	// event was dropped.
+	faithfulUntil time.Duration
+	droppedAt     map[int]time.Duration
 }
 
 // A weight is what a reduction knows of an event beforehand.
@@ -66,8 +72,10 @@ const (
 
 var rates = [...]float64{0.02, 0.1, 0.25, 0.5, 0.75, 0.95}
 
-func newReduction(events []weight) *reduction {
+func newReduction(events []weight, hunches ...[]int) *reduction {
 	r := &reduction{events: events, kept: xslices.Indices[int](len(events)), random: rand.New(rand.NewPCG(1, 0))}
+	r.faithfulUntil, r.droppedAt = math.MaxInt64, map[int]time.Duration{}
+	r.hunches = xslices.Filter(hunches, func(hunch []int) bool { return len(hunch) < len(events) })
 	suspicion := func(family string) float64 {
 		return slices.Max(xslices.Map(r.members(family), func(i int) float64 { return events[i].prior }))
 	}
@@ -189,6 +197,11 @@ func (r *reduction) shares(hypotheses []hypothesis) []float64 {
 func (r *reduction) next(n int) []attempt {
 	done := len(r.tried)
 	for len(r.tried) < done+n && len(r.kept) > 0 {
+		if len(r.hunches) > 0 {
+			r.tried = append(r.tried, attempt{omitted: r.without(attempt{omitted: r.hunches[0]})})
+			r.hunches = r.hunches[1:]
+			continue
+		}
 		if a := r.withoutFamily(); a.omitted != nil {
 			r.tried = append(r.tried, a)
 			continue
@@ -250,7 +263,11 @@ func (r *reduction) add(batch []attempt) (accepted int) {
 		}
 	}
 	if accepted >= 0 {
-		r.kept, r.current = r.without(batch[accepted]), len(r.tried)
+		r.kept, r.current, r.hunches = r.without(batch[accepted]), len(r.tried), nil
+		r.faithfulUntil = min(r.faithfulUntil, batch[accepted].exactUntil)
+		for _, i := range batch[accepted].omitted {
+			r.droppedAt[i] = r.faithfulUntil
+		}
 	}
 	return accepted
 }
@@ -258,4 +275,11 @@ func (r *reduction) add(batch []attempt) (accepted int) {
 // without returns the events that an attempt keeps.
 func (r *reduction) without(a attempt) []int {
 	return xslices.Filter(r.kept, func(i int) bool { return !slices.Contains(a.omitted, i) })
+}
+
+// standsIn reports whether a kept event may only have taken the place of a dropped one of its family. That is so if it had
+// other randomness than the original in the run that failed without the other.
+func (r *reduction) standsIn(kept, dropped int) bool {
+	faithfulUntil, isDropped := r.droppedAt[dropped]
+	return isDropped && r.events[kept].family == r.events[dropped].family && r.events[kept].acts >= faithfulUntil
 }

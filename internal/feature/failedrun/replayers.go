@@ -31,6 +31,9 @@ type replayers struct {
 	virtual  bool
 	parallel int
 	progress *live.Display
+
+	// inherited are the findings for the run that the case was shrunk from, and found its own. Both may be nil.
+	inherited, found *findings
 }
 
 // workers are the methods of a [worker.Pool] that replayers use.

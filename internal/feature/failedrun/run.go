@@ -53,6 +53,7 @@ type Run struct {
 	failure   *Case           // set by Case
 	finding   *shrink.Finding // set by Finding
 	replayers *replayers      // set by start
+	inherited *findings       // see replayers
 	remove    func()          // deletes a worker that was built for the run; may be nil
 }
 
@@ -154,7 +155,25 @@ func (r *Run) Warn(step string, err error) {
 
 // Trace adds the evidence of a replay to the run's report, and the events that its violation needs. It does nothing unless
 // the run can be replayed exactly.
-func (r *Run) Trace() error { return r.trace(briefBudget) }
+//
+// If the run's context has a deadline, the search leaves half of the time until then to the later steps.
+func (r *Run) Trace() error {
+	limit := briefBudget
+	limit.time, limit.patience = min(limit.time, r.timeLeft()/2), min(limit.patience, r.timeLeft()/2)
+	return r.trace(limit)
+}
+
+// Within returns a context for [Open] that ends all steps after a time. Unlike at an interrupt, they save what they have.
+func Within(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, limit, errOutOfTime)
+}
+
+func (r *Run) timeLeft() time.Duration {
+	if deadline, ok := r.ctx.Deadline(); ok {
+		return time.Until(deadline)
+	}
+	return history.Never
+}
 
 func (r *Run) trace(limit budget) error {
 	if err := r.Build(); err != nil || !r.options.Worker.Repeats || r.options.Report == nil {
@@ -166,6 +185,7 @@ func (r *Run) trace(limit budget) error {
 	}
 	shown := *c
 	shown.Violation = c.foremost
+	replayers.inherited = r.inherited
 	_, err = replayers.examine(&shown, limit)
 	return errors.Join(err, r.report())
 }

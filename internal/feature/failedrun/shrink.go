@@ -24,7 +24,7 @@ type Shrunk struct {
 func (r *Run) Shrink(limit time.Duration, parent string) (Shrunk, error) {
 	return r.shrink(limit, parent, func(small *Run, searched time.Duration) error {
 		small.Warn("trace", small.Trace())
-		return small.Count(searched/2, fixcheck.MaxCountTime)
+		return small.Count(searched/2, min(fixcheck.MaxCountTime, small.timeLeft()-small.timeLeft()/reportShare))
 	})
 }
 
@@ -91,6 +91,9 @@ func (r *Run) shrink(limit time.Duration, parent string, addEvidence func(small 
 		return shrunk, err
 	}
 	defer small.Close()
+	if r.replayers != nil {
+		small.inherited = r.replayers.found
+	}
 	small.Similar.Trial, small.Similar.Hunt = r.Similar.Trial, r.Similar.Hunt
 	if origin := r.redrawn(); small.Similar.Trial == nil && origin != nil && !r.Manifest.Virtual {
 		small.Similar.Trial, err = json.Marshal(origin)

@@ -61,18 +61,27 @@ func (r *replayers) trace(c *Case, further ...history.Interval) (trace inspect.T
 	return trace, errors.Join(errs...)
 }
 
-// examine traces a case, and saves the events that its violation needs. An interrupted search saves nothing.
+// examine traces a case, and saves the events that its violation needs. An interrupted search saves nothing. If the case
+// was shrunk from one that has been examined, it takes over those findings, unless they do not fit.
 func (r *replayers) examine(c *Case, limit budget) (cause.Cause, error) {
 	trace, err := r.trace(c)
 	// The steps of a scenario rely on its faults, so its assertions say nothing in a replay that leaves some out.
 	if err != nil || driverrun.IsScenario(c.Run.Manifest) {
 		return cause.Cause{}, err
 	}
-	found := r.needed(c, trace, limit)
-	if r.ctx.Err() != nil {
-		return found, nil
+	found, fits := findings{}, false
+	if r.inherited != nil {
+		found, fits = r.inherited.carryOver(c.events(trace))
 	}
-	return found, found.Save(c.Run.Dir)
+	if !fits {
+		found = r.needed(c, trace, limit)
+	}
+	if r.ctx.Err() != nil && !r.outOfTime() {
+		return found.cause(c, trace), nil
+	}
+	r.found = &found
+	described := found.cause(c, trace)
+	return described, described.Save(c.Run.Dir)
 }
 
 func copyFile(to, from string) error {

@@ -128,6 +128,9 @@ func (f Finding) show(s *summary.Summary) {
 	if f.Explanation != nil {
 		s.Add("explanation", f.Explanation.String()+"; see "+filepath.Join(relative(f.Dir), history.ReportFile))
 	}
+	if f.unfinished != "" {
+		s.Add("not finished", f.unfinished+"; rashomon shrink goes on")
+	}
 	if f.similar.Counted() {
 		s.Add("similar runs", f.similar.Best().String()+" fail")
 	}

@@ -116,6 +116,8 @@ type Finding struct {
 
 	shrunk  *shrink.Result
 	similar fixcheck.Record // of the shrunk run; may be nil
+	// unfinished says which steps after the hunt have run out of time.
+	unfinished string
 }
 
 // An Example is the run in which an anomaly appeared soonest.

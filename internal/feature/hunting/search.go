@@ -202,54 +202,6 @@ func (s *search) conclude(ctx context.Context, totals *tally, err error) (Result
 	return result, err
 }
 
-// examine shrinks and explains the saved run of each unexpected finding, if the options allow time for that, and adds
-// the evidence of a replay to its report.
-func (s *search) examine(ctx context.Context, findings []Finding) {
-	for i := range findings {
-		if finding := &findings[i]; !finding.Expected && finding.Checked && ctx.Err() == nil {
-			if !s.options.KeepGoing && (s.workers.Binary.Repeats || s.options.Shrink > 0) {
-				s.announce(finding.Example)
-			}
-			if s.options.Shrink > 0 || s.options.Explain > 0 {
-				summary.Preview(s.options.Progress, finding.Violation)
-			}
-			failed, err := s.open(ctx, finding.Dir)
-			if err != nil {
-				oneline.Fprintf(s.options.Progress, "could not replay %s: %s\n", finding.Dir, oneline.Error(err))
-				continue
-			}
-			if s.mixed {
-				failed.Warn("record the hunt of", failed.FoundByHunt(s.config.Fixed))
-			}
-			s.examineRun(failed, finding)
-			failed.Close()
-			finding.identify()
-		}
-	}
-}
-
-func (s *search) examineRun(failed *failedrun.Run, finding *Finding) {
-	if s.options.Explain <= 0 {
-		failed.Warn("trace", failed.Trace())
-	} else if explanation, err := failed.Explain(s.options.Explain); err != nil {
-		failed.Warn("explain", err)
-	} else {
-		finding.Explanation, finding.similar = &explanation, failed.Similar
-	}
-	if driverrun.IsScenario(failed.Manifest) { // which cannot be shrunk
-		if s.counts && s.workers.Virtual {
-			failed.Warn("count the similar runs of", failed.Count(countTime, checkShrink))
-			finding.similar = failed.Similar
-		}
-	} else if s.options.Shrink > 0 {
-		shrunk, err := failed.Shrink(s.options.Shrink, s.options.Dir)
-		failed.Warn("shrink", err)
-		if shrunk.Run != nil {
-			finding.shrunk, finding.ShrunkDir, finding.similar = &shrunk.Result, shrunk.Run.Dir, shrunk.Similar
-		}
-	}
-}
-
 // open opens a run or a saved failure that the hunt's workers replay.
 func (s *search) open(ctx context.Context, dir string) (*failedrun.Run, error) {
 	options := failedrun.Options{Worker: s.workers.Binary, Catalog: s.options.Catalog, Report: s.options.Report, Progress: s.options.Progress}

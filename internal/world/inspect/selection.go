@@ -12,6 +12,8 @@ type Selection struct {
 	Faults []int `json:"faults"` // by their numbers
 	// Parts take the place of Faults for the faults that belong to one.
 	Parts []episode.Part `json:"parts"`
+	// LastCrash, if positive, is the number of the fault after which an episode crashes its victim no more.
+	LastCrash int `json:"last_crash,omitempty"`
 	// Delays are the sites at which goroutines may be delayed, as in [Delay.Site]. They share the delays of the other sites.
 	Delays []string `json:"delays"`
 	// Losses are the callers whose unsynced changes a power loss may discard. They need a trace.
@@ -84,6 +86,9 @@ func (s *Session) KeepsFault(number int, part episode.Part) bool {
 func (s *Session) KeepsPart(part episode.Part) bool {
 	return s == nil || keeps(s.plan.Only.Parts, part)
 }
+
+// EndsCrashes reports whether the fault with a number is the last crash of its episode.
+func (s *Session) EndsCrashes(number int) bool { return s != nil && s.plan.Only.LastCrash == number }
 
 // KeepsRestart reports whether all nodes may be restarted after the final reads.
 func (s *Session) KeepsRestart() bool { return s == nil || !s.plan.Only.NoRestart }

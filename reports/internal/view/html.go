@@ -321,9 +321,10 @@ func NewSystem(e Cleaned, limit int) System {
 	faults := Faults(e.Run.Events, End(e))
 	violations, all := e.Violations(limit)
 	recorded := e.Unclean.Result.Foremost(e.Unclean.Run.Manifest.Claim)
+	inquiry := sync.OnceValue(func() *statement.Inquiry { return statement.In(e.Unclean.Run) }) // It reads the logs.
 	for i, v := range violations {
-		suspects := mostSuspect(faults, statement.Faults(e.Unclean.Run, recorded[i]))
-		s.Violations = append(s.Violations, newViolation(v, statement.Of(e.Unclean.Run, recorded[i]), suspects))
+		suspects := mostSuspect(faults, inquiry().Faults(recorded[i]))
+		s.Violations = append(s.Violations, newViolation(v, inquiry().Describe(recorded[i]), suspects))
 	}
 	if more := all - len(violations); more > 0 {
 		s.More = fmt.Sprintf("%s not shown.", Counted(more, "more violation"))

@@ -1,0 +1,221 @@
+package cause
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	gocmp "github.com/google/go-cmp/cmp"
+
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/episode"
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/record/logtimes"
+)
+
+func write(node string, at int, value int64) history.Operation {
+	invoke := time.Duration(at) * ms
+	return history.Operation{Node: node, Kind: history.Write, Key: "k", Input: history.Ints(value), Invoke: invoke, Complete: invoke + 2*ms, Outcome: history.OK}
+}
+
+func read(node string, at int, values ...int64) history.Operation {
+	o := write(node, at, 0)
+	o.Kind, o.Input, o.Output = history.Read, history.Value{}, history.Ints(values...)
+	return o
+}
+
+func staleRead(witness ...history.Operation) anomaly.Violation {
+	return anomaly.Violation{Anomaly: anomaly.StaleRead, Key: "k", Witness: witness}
+}
+
+// edited changes the injection of a fault.
+func edited(events []history.Event, edits ...func(*history.Event)) []history.Event {
+	for _, edit := range edits {
+		edit(&events[0])
+	}
+	return events
+}
+
+func ledBy(node string) func(*history.Event) { return func(e *history.Event) { e.Leader = node } }
+
+func offBy(offset time.Duration) func(*history.Event) {
+	return func(e *history.Event) { e.Clock = &history.Clock{Offset: offset} }
+}
+
+func of(number int, purpose episode.Purpose) func(*history.Event) {
+	return func(e *history.Event) { e.Episode, e.Purpose = number, string(purpose) }
+}
+
+// trial returns a run of three nodes whose events are in the order of their times.
+func trial(operations []history.Operation, faults ...[]history.Event) *history.Run {
+	run := runWith(faults...)
+	slices.SortStableFunc(run.Events, func(a, b history.Event) int { return cmp.Compare(a.Time, b.Time) })
+	run.Manifest.Version, run.Manifest.Nodes = history.Version, []string{"n1", "n2", "n3"}
+	run.History.Operations = operations
+	return run
+}
+
+type logLine struct {
+	node string
+	at   int
+	text string
+}
+
+// withLogs gives a run a directory with some lines in the nodes' logs.
+func withLogs(t *testing.T, run *history.Run, lines ...logLine) *history.Run {
+	t.Helper()
+	began := time.Unix(1_000_000, 0)
+	run.Dir, run.Events[0].Wall = t.TempDir(), began
+	for _, line := range lines {
+		path := filepath.Join(run.Dir, history.LogsDir, line.node, "stderr.log")
+		earlier, _ := os.ReadFile(path)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		times := logtimes.Append(path)
+		times.Add(len(line.text)+1, began.Add(time.Duration(line.at)*ms))
+		times.Close()
+		if err := os.WriteFile(path, append(earlier, line.text+"\n"...), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return run
+}
+
+func wantRows(t *testing.T, run *history.Run, v anomaly.Violation, want ...Row) {
+	t.Helper()
+	if diff := gocmp.Diff(want, Of(run, v).Rows); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestClockThatReversesTwoWritesComesBeforeALaterKill(t *testing.T) {
+	witness := []history.Operation{write("n1", 1000, 1), write("n2", 2000, 2), read("n1", 9000, 1)}
+	clock := func(offset time.Duration) *history.Run {
+		return trial(witness, edited(fault("clock", 1500, 2500, "n2"), offBy(offset)), fault("kill", 3000, 3100, "n1"), fault("kill", 4000, 4100, "n1"))
+	}
+	restarted := Row{changed, "n1 restarted at 4.100 s"}
+	wantRows(t, clock(-time.Hour), staleRead(witness...),
+		Row{likely, "wrong clock on n2 from 1.500 s to 2.500 s"}, Row{coincident, "2 faults (kill)"}, restarted)
+	for _, harmless := range []time.Duration{time.Hour, -500 * ms} {
+		if rows := Of(clock(harmless), staleRead(witness...)).Rows; rows[0].Label != named {
+			t.Errorf("an error of %v keeps the order, but the rows are %v", harmless, rows)
+		}
+	}
+}
+
+func TestKillIsLinkedOnlyIfTheUpdateWasLastSeenBeforeIt(t *testing.T) {
+	update, wrong := write("n1", 1000, 2), read("n2", 30000)
+	kills := [][]history.Event{fault("kill", 5000, 5100, "n2"), fault("kill", 12000, 12100, "n2"), fault("kill", 20000, 20100, "n2")}
+	seen := []history.Operation{update, read("n2", 10000, 2), read("n2", 15000), wrong}
+	if got := Of(trial(seen, kills...), staleRead(update, wrong)).Rows[0]; got != (Row{likely, "kill of n2 at 12.000 s"}) {
+		t.Errorf("between a right and a wrong read: got %v", got)
+	}
+	if got := Of(trial([]history.Operation{update, wrong}, kills...), staleRead(update, wrong)).Rows[0]; got.Label != named {
+		t.Errorf("any of three kills may have done it, but got %v", got)
+	}
+}
+
+func TestElectionComesBeforeTheRestartOfANodeThatForwards(t *testing.T) {
+	witness := []history.Operation{write("n1", 1000, 2), read("n3", 7200)}
+	run := trial(witness, edited(fault("pause", 5000, 8000, "n1"), ledBy("n1")), fault("powerloss", 6500, 6900, "n3"))
+	withLogs(t, run, logLine{"n1", 10, "entering leader state"}, logLine{"n2", 7000, "election won"}, logLine{"n2", 7001, "entering leader state"})
+	wantRows(t, run, staleRead(witness...),
+		Row{likely, "pause of n1 from 5.000 s to 8.000 s, while it led"},
+		Row{coincident, "power loss of n3 at 6.500 s"},
+		Row{changed, "n3 restarted at 6.900 s; n2 took over from n1 as the leader at 7.000 s"})
+}
+
+func TestLinesOfFollowersDoNotNameTheLeader(t *testing.T) {
+	witness := []history.Operation{write("n1", 1000, 2), read("n1", 2000)}
+	run := trial(witness, edited(fault("latency", 500, 600, "n1"), ledBy("n1")))
+	withLogs(t, run, logLine{"n2", 10, "n1 became leader"})
+	rows := Of(run, staleRead(witness...)).Rows
+	if got, want := rows[len(rows)-1], (Row{changed, "n1 had led since 0.500 s or earlier"}); got != want {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestEpisodeIsToldInOneSentence(t *testing.T) {
+	witness := []history.Operation{write("n1", 4000, 2), read("n2", 5001)}
+	pause := edited(fault("pause", 2001, 5000, "n2"), ledBy("n2"), of(2, episode.Outage))
+	pause[1].Leader = "n1"
+	run := trial(witness,
+		edited(fault("kill", 100, 200, "n2"), of(1, episode.Outage)),
+		edited(fault("clock", 2000, 5100, "n2"), offBy(-time.Minute), of(2, episode.Second)), pause)
+	wantRows(t, run, staleRead(witness...),
+		Row{likely, "n2's clock had been set back, and n2 had been paused while it led:"},
+		Row{"", "wrong clock on n2 from 2.000 s to 5.100 s"},
+		Row{"", "pause of n2 from 2.001 s to 5.000 s, while it led"},
+		Row{coincident, "kill of n2 at 0.100 s"},
+		Row{changed, "n2 restarted at 0.200 s; n1 took over from n2 as the leader between 2.001 s and 5.000 s"})
+}
+
+func TestNodeIsBehindUntilItInstallsASnapshot(t *testing.T) {
+	witness := []history.Operation{write("n1", 4000, 2), read("n3", 20000)}
+	run := trial(witness, fault("partition", 1000, 2000, "n3"), fault("pause", 19000, 19900, "n3"))
+	withLogs(t, run, logLine{"n3", 6000, "Installed remote snapshot"})
+	wantRows(t, run, staleRead(witness...),
+		Row{likely, "partition of n3 from 1.000 s to 2.000 s"},
+		Row{coincident, "pause of n3 from 19.000 s to 19.900 s"},
+		Row{changed, "n3 logged that it had installed a snapshot at 6.000 s"})
+}
+
+func TestOutageNamesTheFaultAtItsStart(t *testing.T) {
+	operations := []history.Operation{write("n1", 1000, 1), write("n1", 2900, 2)}
+	for at := 3100; at < 90_000; at += 1000 {
+		failed := write("n1", at, 3)
+		failed.Outcome, failed.Error = history.Fail, "no connection"
+		operations = append(operations, failed, read("n1", at+500, 2))
+	}
+	run := trial(operations, fault("pause", 1000, 1200, "n1"), fault("kill", 3000, 4000, "n3"), fault("partition", 78_000, 80_000, "n1"))
+	rows := Of(run, anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: 90 * time.Second}).Rows
+	if want := (Row{likely, "kill of n3 at 3.000 s"}); rows[0] != want {
+		t.Errorf("got %v, want %v first", rows, want)
+	}
+}
+
+func TestScenarioIsNeverOfUnknownCause(t *testing.T) {
+	witness := []history.Operation{write("n1", 1000, 2), read("n1", 9000)}
+	step := history.Event{Type: driverrun.StepEvent, Time: 2001 * ms, Took: 2 * ms, Detail: "kv_test.go:7", Reason: `Inject("latency:n3")`}
+	run := trial(witness, fault("latency", 2000, 3000, "n3"), []history.Event{step})
+	run.Manifest.Nemesis, run.Manifest.Drivers = driverrun.ScenarioNemesis, history.DrivenAlone
+	wantRows(t, run, staleRead(witness...), Row{named, "the scenario's steps, whose last faults were:"}, Row{"", `kv_test.go:7: Inject("latency:n3")`})
+	if got, want := Identity(run, staleRead(witness...)), "stale read after latency"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestInconclusiveReplaysLeaveTheEvidence(t *testing.T) {
+	run := runWith(fault("partition", 7000, 9500, "n2"), fault("latency", 100, 200, "n3"))
+	run.Dir = t.TempDir()
+	for faultLeft, want := range map[int][]Row{
+		7000: {{likely, "partition of n2 from 7.000 s to 9.500 s"}, {"", "9 replays were too few to prove that"}},
+		100:  {{named, "not found; 9 replays did not rule out 1 of 2 injected events"}},
+	} {
+		c := Cause{Anomaly: lostWrite.Anomaly, Time: lostWrite.At(), Faults: []int{faultLeft}, Undecided: 1, Injected: 2, Replays: 9}
+		if err := c.Save(run.Dir); err != nil {
+			t.Fatal(err)
+		}
+		wantRows(t, run, lostWrite, want...)
+	}
+}
+
+func TestSharedTermIsLocatedByItsLines(t *testing.T) {
+	atEnd := []history.Event{
+		{Type: history.Restart, Time: 29 * time.Second, Took: time.Second},
+		{Type: leadership.SharedTermEvent, Time: 30 * time.Second, Nodes: []string{"n1", "n2"}},
+	}
+	run := trial(nil, fault("kill", 4000, 4500, "n3"), fault("kill", 9000, 9500, "n3"), atEnd)
+	run.Manifest.Elected = `leads term (\d+)`
+	withLogs(t, run, logLine{"n1", 10, "leads term 1"}, logLine{"n2", 5000, "leads term 1"}, logLine{"n1", 9600, "leads term 2"})
+	rows := Of(run, anomaly.Violation{Anomaly: anomaly.ElectionSafety, Time: 30 * time.Second}).Rows
+	if want := (Row{likely, "kill of n3 at 4.000 s"}); rows[0] != want {
+		t.Errorf("got %v, want %v first", rows, want)
+	}
+}
