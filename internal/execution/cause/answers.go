@@ -28,7 +28,8 @@ func (s *scene) fitToAnswer(f Fault) fit {
 		return timely
 	case s.repeatsUpdates(f), s.splitsReplicas(f), s.leavesOpen(f):
 		return timely
-	case disrupts(f.Incident) && f.overlaps(s.since, s.at) && hits(f.Incident, s.nodes...) && !s.shouldHaveHealed(f):
+	case !f.overlaps(s.since, s.at) || s.shouldHaveHealed(f):
+	case disrupts(f.Incident) && hits(f.Incident, s.nodes...), f.Of().Ends && hits(f.Incident, s.involved(s.update)...):
 		return possible
 	}
 	return unrelated
