@@ -114,9 +114,34 @@ func completions(run *history.Run, v anomaly.Violation, alone []anomaly.Name) []
 	case !slices.ContainsFunc(alone, isUnexplained):
 		return [][]history.Operation{witness}
 	}
-	// A delete of unknown outcome explains its event, but may also explain the violation away.
+	// More updates of unknown outcome explain more values, but may also explain the violation away.
 	writes, deletes := sources(run, v)
-	return [][]history.Operation{slices.Concat(writes, witness), slices.Concat(writes, deletes, witness), withoutChains(witness)}
+	return [][]history.Operation{
+		slices.Concat(returnedBy(witness, writes), witness),
+		slices.Concat(writes, witness),
+		slices.Concat(writes, deletes, witness),
+		withoutChains(witness),
+	}
+}
+
+// returnedBy returns the updates of a key-value store whose values the witness has read.
+func returnedBy(witness, updates []history.Operation) []history.Operation {
+	returned := xslices.Set(xslices.FlatMap(witness, entriesOf), func(e kv.Entry) int64 { return e.Value })
+	return xslices.Filter(updates, func(o history.Operation) bool {
+		return slices.ContainsFunc(updatesOf(&o), func(u *account.Update) bool { return returned[u.Value] })
+	})
+}
+
+func entriesOf(o history.Operation) []kv.Entry {
+	request, err := kvop.ParseRequest(&o)
+	if err != nil {
+		return nil
+	}
+	reply, err := kvop.ParseReply(&request, o.Output)
+	if err != nil {
+		return nil
+	}
+	return xslices.FlatMap(append(reply.Steps, reply.Result), func(r kv.Result) []kv.Entry { return r.Entries })
 }
 
 // withoutChains turns a swap into a write if the witness has no source for the value that it expected. Unlike the
