@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/supervise"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
@@ -95,7 +96,8 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		w.lost(node, fmt.Sprintf("ended (%s) after the simulation refused %s; test it in real time, or turn that feature off", status, refused))
 		return
 	}
-	event := history.Event{Type: history.Crash, Nodes: []string{node}, Role: w.trial.layout.Roles[node], Detail: status, Reason: w.trial.secrets.Mask(strings.Join(told, "\n"))}
+	event := history.Event{Type: history.Crash, Nodes: []string{node}, Role: w.trial.layout.Roles[node], Detail: status}
+	event.Reason = w.trial.secrets.Mask(stacks.WithoutArguments(strings.Join(told, "\n")))
 	w.supervise(&event)
 	if layout := w.trial.layout; layout.IsDependency(node) && !layout.IsDriver(node) && !mayBeAllowed(event) {
 		last := w.trial.secrets.Mask(strings.Join(append([]string{status}, told...), " | "))

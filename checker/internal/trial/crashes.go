@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/rowof"
@@ -60,7 +61,7 @@ func (x exits) violations(run *history.Run, name anomaly.Name, crashes []history
 		faults := sentence.Faults(run, sentence.Span{From: before, To: before}, node)
 		text += faults
 		if e.Reason != "" {
-			text += "; its log ends with: " + sentence.OneLine(e.Reason)
+			text += "; its log ends with: " + sentence.OneLine(stacks.Brief(e.Reason))
 		}
 		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + "." + x.advice(run, e), Circumstances: faults, Node: node, Identity: crashID(run, e).String()})
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
+	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
@@ -96,7 +97,7 @@ func (x exits) loops(run *history.Run) []anomaly.Violation {
 	e := x.looping[0]
 	return []anomaly.Violation{{Anomaly: anomaly.NoRecovery, Time: e.Time, Node: e.Nodes[0], Sentence: fmt.Sprintf(
 		"%s did not recover: at %s, the services that it depends on had been back for over %v, but it still exited after each restart, with %s; its log ends with: %s.%s",
-		e.Nodes[0], sentence.Seconds(e.Time), recoveryTimeout(run), e.Detail, sentence.OneLine(e.Reason), raiseRecovery)}}
+		e.Nodes[0], sentence.Seconds(e.Time), recoveryTimeout(run), e.Detail, sentence.OneLine(stacks.Brief(e.Reason)), raiseRecovery)}}
 }
 
 // gaps returns a sentence if a dependency has exited for no reason.

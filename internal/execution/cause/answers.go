@@ -94,9 +94,9 @@ func (s *scene) leavesTrace(f Fault, nodes []string) bool {
 	})
 }
 
-// reversesOrder reports whether a wrong clock has made an update of the witness seem older than an earlier one.
+// reversesOrder reports whether a wrong clock has made an update of the witness seem older than an earlier one, which has won.
 func (s *scene) reversesOrder(f Fault) bool {
-	if f.Clock == nil {
+	if f.Clock == nil || s.isSum {
 		return false
 	}
 	stamp := func(o history.Operation) time.Duration {
@@ -110,7 +110,10 @@ func (s *scene) reversesOrder(f Fault) bool {
 		return false
 	}
 	last := updates[len(updates)-1]
-	return slices.ContainsFunc(updates, func(o history.Operation) bool { return o.Invoke < last.Invoke && stamp(o) > stamp(last) })
+	return slices.ContainsFunc(updates, func(o history.Operation) bool {
+		hasWon := o.Input.Len() == 0 || slices.Contains(s.answer.Output.Ints(), lastOf(o.Input)) || !s.answer.Output.IsInts()
+		return o.Invoke < last.Invoke && stamp(o) > stamp(last) && (hasWon || !s.isRead(&s.answer))
+	})
 }
 
 // hidesUpdate reports whether a node that gave the wrong answer was away while the update took place elsewhere. If it then

@@ -49,7 +49,7 @@ func (s *scene) restarts(from time.Duration) (restarts []change) {
 			continue
 		}
 		left = xslices.Filter(left, func(node string) bool { return !slices.Contains(nodes, node) })
-		restarts = append(restarts, change{f.End, plural.And(nodes) + " restarted at " + incident.Seconds(f.End)})
+		restarts = append(restarts, change{f.End, plural.And(slices.Sorted(slices.Values(nodes))) + " restarted at " + incident.Seconds(f.End)})
 	}
 	return restarts
 }

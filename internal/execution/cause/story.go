@@ -48,6 +48,9 @@ func (g Group) IsIncidental() bool {
 	return (purpose == episode.Prelude || purpose == episode.Second) && !g.IsLinked()
 }
 
+// OnlyPassesTime reports whether the group is an attempt at a promotion that neither the evidence nor a new leader ties to the violation.
+func (g Group) OnlyPassesTime() bool { return g[0].promotes() && !g.IsLinked() && g.successor() == "" }
+
 // SingleOut returns the group with one fault as its only suspect.
 func (g Group) SingleOut(number int) Group {
 	g = slices.Clone(g)

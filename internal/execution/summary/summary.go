@@ -30,7 +30,7 @@ const (
 	screenLines = 20
 	// The sentence and the witness get this many lines even if the summary is then longer than the screen.
 	leastSentenceLines = 4
-	leastWitnessLines  = 5
+	leastWitnessLines  = 8
 
 	maxColumns   = 100
 	labelColumns = 15
@@ -94,8 +94,8 @@ func (s Summary) render(columns, screen int) string {
 	}
 	room := screen - len(verdict) - len(above) - len(below) - len(rows)
 	sentence = firstLines(sentence, max(room-min(len(witness), leastWitnessLines), leastSentenceLines), columns)
-	if cut := len(witness) - max(room-len(sentence), leastWitnessLines); cut > 0 { // The contradiction is at the end.
-		witness = append([]string{"    [… " + plural.Count(cut+1, "earlier line") + "]"}, witness[cut+1:]...)
+	if most := max(room-len(sentence), leastWitnessLines); len(witness) > most {
+		witness = lastOfWitness(s.Witness, most, columns)
 	}
 	text := strings.Join(slices.Concat(verdict, above, sentence, witness, below, rows), "\n")
 	return oneline.WithoutCommands(strings.TrimRight(text, "\n"))
@@ -139,6 +139,15 @@ func witnessBlock(texts []string, columns int) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// lastOfWitness returns the end of a witness, which has the contradiction, in at most so many lines. It splits no operation.
+func lastOfWitness(texts []string, most, columns int) []string {
+	first := max(len(texts)-most, 0)
+	for len(witnessBlock(texts[first:], columns)) >= most {
+		first++
+	}
+	return append([]string{"    [… " + plural.Count(first, "earlier line") + "]"}, witnessBlock(texts[first:], columns)...)
 }
 
 // firstLines returns up to n lines, with a mark at the end if there are more.

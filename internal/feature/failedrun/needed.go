@@ -151,8 +151,11 @@ func (c *Case) conclude(events []event, kept []int, need func(...int) float64, t
 		described := c.describe(events[oneOf[0]], losses, trace)
 		described.Text, described.Needed = prefix+described.Text, need(oneOf...) >= certain
 		isOtherFault := func(i int) bool { return events[i].faults != nil && !promotes(events[i]) && need(i) >= likely }
-		if promotes(events[oneOf[0]]) && slices.ContainsFunc(kept, isOtherFault) {
-			described.Kind = "" // They have only shown what the other fault did.
+		if e := events[oneOf[0]]; promotes(e) && slices.ContainsFunc(kept, isOtherFault) { // They have only shown what that did.
+			if e.faults.OnlyPassesTime() {
+				return
+			}
+			described.Kind = ""
 		}
 		found.Events = append(found.Events, described)
 		named = append(named, oneOf[0])
