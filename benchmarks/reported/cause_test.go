@@ -38,7 +38,7 @@ const (
 
 var (
 	causeRows    = regexp.MustCompile(`(?m)^(cause|needed|likely cause) +.*(\n {15}.*)*`)
-	changesRow   = regexp.MustCompile(`(?m)^just before +.*(\n {15}.*)*`)
+	changesRow   = regexp.MustCompile(`(?m)^at its nodes +.*(\n {15}.*)*`)
 	undecided    = regexp.MustCompile(`and perhaps some of .*`)
 	witnessLine  = regexp.MustCompile(`(?m)^ {4}p\d+ on (n\d+)`)
 	troubledNode = regexp.MustCompile(`(n\d+) (?:crashed|did not|took over|was elected|had led)`)
@@ -75,7 +75,7 @@ func TestOnlyTheRightFaultAtTheRightNodeCounts(t *testing.T) {
 	bug := row{causes: []string{"restart of the node"}}
 	for rows, want := range map[string]grade{
 		"needed         kill of n2 at 1.000 s": right,
-		"likely cause   power loss of n1 and\n               n3 at 1.000 s\njust before    n3 took over from n1": right,
+		"likely cause   power loss of n1 and\n               n3 at 1.000 s\nat its nodes   n3 took over from n1": right,
 		"needed         kill of n1 at 1.000 s":                              wrong,
 		"needed         pause of n2 at 1.000 s\nat the time    kill of n2":  wrong,
 		"cause          not found; 9 replays did not rule out a kill of n2": absent,

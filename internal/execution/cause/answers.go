@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
@@ -24,9 +25,9 @@ func (s *scene) fitToAnswer(f Fault) fit {
 		return specific
 	case slices.Contains(ofForgetting, s.violation.Anomaly) && f.TakesLeader() != "" && s.interruptsUpdate(f):
 		return specific
-	case s.interruptsUpdate(f), s.interruptsAnswer(f), s.causesElection(f), s.restartsMost(f):
+	case s.interruptsUpdate(f), s.interruptsAnswer(f), s.causesElection(f), s.restartsMost(f), s.restartsOrigin(f):
 		return timely
-	case s.repeatsUpdates(f), s.splitsReplicas(f), s.leavesOpen(f):
+	case s.destroysElsewhere(f), s.repeatsUpdates(f), s.splitsReplicas(f), s.leavesOpen(f):
 		return timely
 	case !f.overlaps(s.since, s.at) || s.shouldHaveHealed(f):
 	case disrupts(f.Incident) && hits(f.Incident, s.nodes...), f.Of().Ends && hits(f.Incident, s.involved(s.update)...):
@@ -67,9 +68,15 @@ func (s *scene) interferes(f Fault, o history.Operation) bool {
 
 // destroys reports whether a fault has discarded data at a node that had the update, after that was last seen.
 func (s *scene) destroys(f Fault) bool {
-	damages := len(f.Lost) > 0 || rowof.Family(f.Of()).LosesSyncedData()
-	return damages && s.findsUpdate(f) && s.leavesTrace(f, slices.Concat(s.nodes, s.involved(s.update)))
+	return f.damages() && s.findsUpdate(f) && s.leavesTrace(f, slices.Concat(s.nodes, s.involved(s.update)))
 }
+
+// destroysElsewhere is like destroys for the other nodes, any of which may own the data if no leader is known.
+func (s *scene) destroysElsewhere(f Fault) bool {
+	return f.damages() && s.findsUpdate(f) && s.leaders.at(f.Begin-1).leader == "" && s.leavesTrace(f, f.Nodes)
+}
+
+func (f Fault) damages() bool { return len(f.Lost) > 0 || rowof.Family(f.Of()).LosesSyncedData() }
 
 // findsUpdate reports whether a fault came while the update can have been lost.
 func (s *scene) findsUpdate(f Fault) bool {
@@ -150,9 +157,12 @@ func (s *scene) interruptsUpdate(f Fault) bool {
 	if !s.hasUpdate || s.isRead(&update) || !disrupts(f.Incident) && f.Write == nil {
 		return false
 	}
-	origin := cmp.Or(s.leaders.at(update.Invoke).leader, f.TakesLeader(), update.Server())
+	origins := s.involved(update)
+	if leader := cmp.Or(s.leaders.at(update.Invoke).leader, f.TakesLeader()); leader != "" {
+		origins = append(xslices.Filter(origins, func(node string) bool { return node != update.Server() }), leader)
+	}
 	soonAfter := f.Write == nil && update.Complete <= f.Begin && f.Begin <= min(update.Complete+lingering, s.at)
-	return s.interferes(f, update) || soonAfter && hits(f.Incident, origin)
+	return s.interferes(f, update) || soonAfter && hits(f.Incident, origins...)
 }
 
 // interruptsAnswer reports whether a fault has hit the node that gave the answer, at that time or just before. If another node
@@ -186,6 +196,18 @@ func (s *scene) causesElection(f Fault) bool {
 // restartsMost reports whether most nodes had to recover the update from their disks, after it was last seen.
 func (s *scene) restartsMost(f Fault) bool {
 	return s.findsUpdate(f) && f.Of().Ends && 2*len(f.Nodes) > len(s.run.Manifest.Nodes) && hits(f.Incident, s.nodes...)
+}
+
+// restartsOrigin reports whether a fault is the first restart of the node that took the update, and would have done the harm
+// before a restart of most nodes if that node had the only copy. A leader is unlikely to have that.
+func (s *scene) restartsOrigin(f Fault) bool {
+	endsOrigin := func(other incident.Incident) bool {
+		return other.Of().Ends && other.Begin >= s.since && slices.Contains(other.Nodes, s.update.Server())
+	}
+	if len(s.leaders) > 0 || !s.findsUpdate(f) || xslices.Find(s.injected, endsOrigin).Fault != f.Fault {
+		return false
+	}
+	return slices.ContainsFunc(s.injected, func(later incident.Incident) bool { return s.restartsMost(Fault{Incident: later}) })
 }
 
 // prolongsLease reports whether a clock was behind at the node that answered, while an outage kept that node from learning

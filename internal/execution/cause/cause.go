@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // A Statement is what reports say about a violation and its cause. Its texts come from the run, and are not escaped.
@@ -39,7 +40,7 @@ const (
 	likely     = "likely cause"
 	named      = "cause"
 	coincident = "at the time"
-	changed    = "just before"
+	changed    = "at its nodes"
 	simulated  = "the simulation"
 )
 
@@ -54,12 +55,15 @@ type Inquiry struct {
 	injected []incident.Incident
 	logged   landmarks
 	leaders  succession
+	backends []string // the nodes that no client connects to
 }
 
 // In prepares an inquiry. It reads the run's directory, if it has one.
 func In(run *history.Run) *Inquiry {
 	q := &Inquiry{run: run, logged: readLandmarks(run)}
 	q.injected = xslices.Filter(incident.Until(run.Events, history.Never), func(f incident.Incident) bool { return f.Type == history.Inject })
+	roles := topology.Of(run.Manifest)
+	q.backends = xslices.Filter(run.Manifest.Nodes, func(node string) bool { return !roles.Serves(node) })
 	q.leaders = successionOf(run, q.injected, q.logged.elections)
 	return q
 }
@@ -98,8 +102,12 @@ func (s *scene) rows() []Row {
 	if !found {
 		return s.evidenceRows(faults)
 	}
+	unproven := Row{Text: plural.Count(replayed.Replays, "replay") + " were too few to prove that"}
 	if linked := replayed.stillLinked(faults); len(linked) > 0 {
-		return append(s.suspectRows(suspects(linked, faults)), Row{Text: plural.Count(replayed.Replays, "replay") + " were too few to prove that"})
+		return append(s.suspectRows(suspects(linked, faults)), unproven)
+	}
+	if restart, restarted := s.finalRestart(); restarted && replayed.leavesRestart() {
+		return []Row{{likely, RestartText(s.run, restart)}, unproven}
 	}
 	return replayed.rows()
 }
@@ -111,6 +119,9 @@ func (c Cause) stillLinked(faults []Fault) []Fault {
 	}
 	return xslices.Filter(faults, func(f Fault) bool { return f.Linked && slices.Contains(c.Faults, f.Fault) })
 }
+
+// leavesRestart is like stillLinked for the final restart.
+func (c Cause) leavesRestart() bool { return len(c.Events) == 0 && c.Restart }
 
 func (c Cause) rows() (rows []Row) {
 	if len(c.Events) == 0 && c.Undecided == 0 {

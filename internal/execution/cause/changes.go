@@ -17,13 +17,14 @@ type change struct {
 	text string
 }
 
-// changes says who led when the violation showed, and what its nodes had last been through since all was well.
+// changes says who led when the violation showed, which of its nodes had just restarted, and which had installed a snapshot
+// since all was well.
 func (s *scene) changes() string {
 	if s.symptom == outage {
 		return ""
 	}
 	from := min(s.since, s.at-recently)
-	all := s.restarts(from)
+	all := s.restarts(s.at - recently)
 	for _, node := range s.nodes {
 		installed := xslices.Filter(s.logged.installations, func(line sighting) bool {
 			return line.node == node && from <= line.at && line.at <= s.at

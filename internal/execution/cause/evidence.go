@@ -82,14 +82,14 @@ func (s *scene) faults() (faults []Fault) {
 }
 
 // link links the sorted faults that fit best. Those that are merely possible are evidence only if they have no rival.
+// If all was well until the final restart, no fault is.
 func (s *scene) link(faults []Fault) {
-	if len(faults) == 0 || faults[0].fit == unrelated {
+	if _, restarted := s.finalRestart(); restarted || len(faults) == 0 || faults[0].fit == unrelated {
 		return
 	}
 	best := xslices.Filter(faults, func(f Fault) bool { return f.fit == faults[0].fit })
 	hasRival := slices.ContainsFunc(best, func(f Fault) bool { return !Together(f, best[0]) })
-	_, restarted := s.finalRestart()
-	if best[0].fit == possible && (hasRival || restarted || s.symptom == mishap) {
+	if best[0].fit == possible && (hasRival || s.symptom == mishap) {
 		return
 	}
 	for i, f := range faults {
@@ -128,7 +128,12 @@ func (s *scene) newFault(injected incident.Incident) Fault {
 
 func (s *scene) fitToMishap(f Fault) fit {
 	switch {
-	case !disrupts(f.Incident) || !hits(f.Incident, s.nodes...):
+	case !disrupts(f.Incident):
+		return unrelated
+	case !hits(f.Incident, s.nodes...):
+		if hits(f.Incident, s.backends...) && f.overlaps(s.at-lingering, s.at) {
+			return timely
+		}
 		return unrelated
 	case !f.overlaps(s.at-lingering, s.at):
 		return possible
@@ -161,6 +166,9 @@ func (s *scene) fitToOutage(f Fault) fit {
 	}
 	return timely // A node may depend on the victims.
 }
+
+// Meets reports whether two faults were in force at the same time.
+func (f Fault) Meets(other Fault) bool { return f.overlaps(other.Begin, other.End) }
 
 func (f Fault) overlaps(from, to time.Duration) bool { return f.Begin <= to && from <= f.End }
 

@@ -219,3 +219,46 @@ func TestSharedTermIsLocatedByItsLines(t *testing.T) {
 		t.Errorf("got %v, want %v first", rows, want)
 	}
 }
+
+// withDatabase makes n1 a dependency of the other nodes.
+func withDatabase(run *history.Run) *history.Run {
+	run.Manifest.Roles, run.Manifest.DependencyRoles = map[string]string{"n1": "db", "n2": "api", "n3": "api"}, []string{"db"}
+	return run
+}
+
+func TestFaultsOfADependencyAreLinked(t *testing.T) {
+	crash := anomaly.Violation{Anomaly: anomaly.NodeCrashed, Node: "n2", Time: 2400 * ms}
+	wantRows(t, withDatabase(trial(nil, fault("pause", 2000, 2430, "n1"))), crash, Row{likely, "pause of n1 from 2.000 s to 2.430 s"})
+
+	witness := []history.Operation{write("n2", 1000, 2), read("n3", 20000)}
+	run := trial(witness, fault("powerloss", 3000, 3100, "n1", "n1 log: 1 byte written, never synced, lost"), fault("pause", 19000, 19500, "n3"))
+	want := Row{likely, `power loss of n1 at 3.000 s, which lost an unsynced change to n1's file "log": 1 byte written`}
+	if got := Of(withDatabase(run), staleRead(witness...)).Rows[0]; got != want {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestFirstRestartOfTheNodeThatTookTheUpdateComesFirst(t *testing.T) {
+	witness := []history.Operation{write("n2", 1000, 2), read("n3", 40000)}
+	most := fault("kill", 14000, 14500, "n2")
+	most[0].Nodes = []string{"n2", "n3"}
+	wantRows(t, trial(witness, fault("kill", 10000, 10500, "n2"), most), staleRead(witness...),
+		Row{likely, "kill of n2 at 10.000 s"}, Row{"", "or kill of n2 and n3 at 14.000 s"})
+}
+
+func TestLossThatOnlyShowsAfterTheFinalRestartIsDueToThat(t *testing.T) {
+	witness := []history.Operation{write("n1", 1000, 2), read("n1", 9000)}
+	run := trial(witness, fault("pause", 1001, 1500, "n1"), []history.Event{{Type: history.Restart, Time: 8500 * ms, Took: 500 * ms}})
+	run.Dir = t.TempDir()
+	v, restart := staleRead(witness...), Row{likely, "kill and restart of all nodes after the load, at 8.000 s"}
+	wantRows(t, run, v, restart, Row{coincident, "pause of n1 from 1.001 s to 1.500 s"})
+
+	inconclusive := Cause{Anomaly: v.Anomaly, Time: v.At(), Restart: true, Undecided: 2, Replays: 80}
+	if err := inconclusive.Save(run.Dir); err != nil {
+		t.Fatal(err)
+	}
+	wantRows(t, run, v, restart, Row{"", "80 replays were too few to prove that"})
+	if got, want := Identity(run, v), "stale read after restart"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

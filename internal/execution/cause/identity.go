@@ -43,7 +43,7 @@ func neededKinds(run *history.Run, v anomaly.Violation) (kinds []identity.Kind, 
 	if len(linked) > 0 {
 		return []identity.Kind{identity.Of(Grouped(linked)[0][0].Event)}, true // which the summary calls the likely cause
 	}
-	if _, restarted := scene.finalRestart(); restarted && !replayed {
+	if _, restarted := scene.finalRestart(); restarted && (!replayed || c.leavesRestart()) {
 		return []identity.Kind{identity.Restart}, true
 	}
 	left := *run

@@ -34,7 +34,7 @@ type scene struct {
 
 	// All was well until since, and the violation first showed by at. It was complete at end.
 	since, at, end time.Duration
-	// nodes have shown it. For a wrong answer, they are the node that gave it and the leader, which may have supplied it.
+	// nodes have shown it. For a wrong answer, they are those that were involved in it.
 	nodes []string
 
 	// answer is the first wrong answer. It contradicts update, if there is one.
@@ -148,9 +148,14 @@ func (s *scene) lastAlike(answer history.Operation, reads []history.Operation) h
 	return history.Operation{}
 }
 
-// involved returns the node that has handled an operation, and the leader at that time.
+// involved returns the node that has handled an operation, and those that it may have relied on: the leader at that time,
+// and the nodes behind it.
 func (s *scene) involved(o history.Operation) []string {
-	nodes := []string{o.Server(), s.leaders.at(o.Complete).leader}
+	leader := s.leaders.at(o.Complete).leader
+	nodes := []string{o.Server(), leader}
+	if !slices.Contains(s.backends, leader) { // Otherwise the others are its followers.
+		nodes = append(nodes, s.backends...)
+	}
 	return xslices.Filter(xslices.Distinct(nodes), func(node string) bool { return node != "" })
 }
 

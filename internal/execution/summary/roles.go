@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/cause"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/rowof"
@@ -47,14 +48,18 @@ func (s *Summary) addRestarts(run *history.Run) {
 }
 
 // persistenceAdvice returns a hint if a dependency may have forgotten its data in a restart, or "". That is so if the
-// witness has operations from before and after one.
+// witness has operations from before and after one, and no replay has ruled it out.
 func persistenceAdvice(run *history.Run, v anomaly.Violation) string {
 	t := topology.Of(run.Manifest)
 	var first, last time.Duration = history.Never, 0
 	for _, o := range v.Witness {
 		first, last = min(first, o.Invoke), max(last, o.Invoke)
 	}
+	replayed, known := cause.Read(run.Dir).Find(v)
 	for _, f := range incident.Until(run.Events, last) {
+		if known && !slices.Contains(replayed.Faults, f.Fault) {
+			continue
+		}
 		restarted := rowof.Family(f.Of()).Restarts() && slices.ContainsFunc(f.Nodes, t.IsDependency)
 		if restarted && first < f.End && f.End < last {
 			return fmt.Sprintf("the dependency %s restarted at %s, between these operations; if it stores this data, check that it persists it in the node's data directory or a volume",

@@ -45,12 +45,12 @@ func hunches(events []event) (sets [][]int) {
 }
 
 // belongsTo reports whether a fault is replayed with a suspect. An episode needs its other parts, and the next promotions,
-// which read its victims. A linked fault outside an episode needs the other linked ones.
+// which read its victims. A linked fault outside an episode needs the linked ones that were in force with it.
 func belongsTo(e, suspect event, all []event) bool {
 	own, other := e.part(), suspect.part()
 	switch {
 	case other.Episode == 0 || own.Episode == 0:
-		return e.isLinked() && suspect.isLinked() || cause.Together(e.faults[0], suspect.faults[0])
+		return e.isLinked() && suspect.isLinked() && e.faults[0].Meets(suspect.faults[0]) || cause.Together(e.faults[0], suspect.faults[0])
 	case own.Purpose != episode.Promotions:
 		return cause.Together(e.faults[0], suspect.faults[0])
 	}
