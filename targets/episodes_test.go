@@ -93,8 +93,8 @@ func TestEpisodesAreReplayed(t *testing.T) {
 	}
 	replayed, result := nodetest.Run(t, byTime)
 	nodetest.WantAnomaly(t, result, anomaly.StaleRead)
-	if got := len(cuesOf(replayed, cue.Ask)); got != 1 {
-		t.Errorf("the replay has %d cues for waiting reads, want 1", got)
+	if got, want := len(cuesOf(replayed, cue.Ask)), len(cuesOf(run, cue.Ask)); got != want || want == 0 {
+		t.Errorf("the replay has %d cues for waiting reads, and the run %d", got, want)
 	}
 	if got, want := len(replayed.History.Operations), len(run.History.Operations); got > 2*want {
 		t.Errorf("the replay has %d operations, and the run %d; want the same light load", got, want)

@@ -24,7 +24,9 @@ type job struct {
 	// submit is the add, if that was acknowledged. The others are the first read that has the job, the first that has it
 	// several times, and the last that has it. Each may be nil.
 	submit, done, repeated, last *history.Operation
-	removed                      bool
+	// attempt is the add, whatever its outcome. It may be nil too.
+	attempt *history.Operation
+	removed bool
 }
 
 // jobsOf returns the jobs of a history, and the last successful read of each set.
@@ -38,8 +40,12 @@ func jobsOf(run *history.Run) (jobs []*job, lastReads map[string]*history.Operat
 	operations := slices.SortedStableFunc(run.History.Each(), history.ByInvocation)
 	for _, o := range operations {
 		switch {
-		case o.Kind == history.Add && o.Outcome == history.OK:
-			get(name{o.Key, o.Input.At(0)}).submit = o
+		case o.Kind == history.Add && o.Outcome != history.Fail:
+			found := get(name{o.Key, o.Input.At(0)})
+			found.attempt = o
+			if o.Outcome == history.OK {
+				found.submit = o
+			}
 		case o.Kind == history.Remove && o.Outcome != history.Fail:
 			get(name{o.Key, o.Input.At(0)}).removed = true
 		case o.Kind == history.ReadAll && o.Outcome == history.OK:
@@ -130,8 +136,8 @@ func (j *judge) doneTwice(g guarantee.Guarantee, repeated []*job) *anomaly.Viola
 	first := slices.MinFunc(repeated, func(a, b *job) int { return cmp.Compare(a.repeated.Complete, b.repeated.Complete) })
 	read := first.within(first.repeated)
 	v := &anomaly.Violation{Anomaly: brokenName(g), Key: first.key, Elements: []int64{first.element}, Witness: []history.Operation{read}}
-	if first.submit != nil {
-		v.Witness = []history.Operation{*first.submit, read}
+	if add := cmp.Or(first.submit, first.attempt); add != nil {
+		v.Witness = []history.Operation{*add, read}
 	}
 	v.Sentence = fmt.Sprintf("done twice: %s ran more than once. The first was %d, whose effect p%d read %d times at %s",
 		plural.Count(len(repeated), "job"), first.element, read.Process, read.Output.Len(), sentence.Seconds(read.Complete))

@@ -21,15 +21,20 @@ func (s *scene) fitToAnswer(f Fault) fit {
 	switch {
 	case s.update.Outcome == history.Fail && s.interferes(f, s.update):
 		return specific
-	case s.destroys(f), s.reversesOrder(f), s.hidesUpdate(f):
+	case s.destroys(f), s.reversesOrder(f):
 		return specific
+	case s.hidesUpdate(f) && len(s.leaders)+len(s.logged.installations) > 0:
+		return specific
+	case s.hidesUpdate(f): // Nothing shows that the node has a replica. It may only pass requests on.
+		return timely
+	case s.shouldHaveHealed(f) && !s.splitsReplicas(f):
 	case slices.Contains(ofForgetting, s.violation.Anomaly) && f.TakesLeader() != "" && s.interruptsUpdate(f):
 		return specific
 	case s.interruptsUpdate(f), s.interruptsAnswer(f), s.causesElection(f), s.restartsMost(f), s.restartsOrigin(f):
 		return timely
 	case s.destroysElsewhere(f), s.repeatsUpdates(f), s.splitsReplicas(f), s.leavesOpen(f):
 		return timely
-	case !f.overlaps(s.since, s.at) || s.shouldHaveHealed(f):
+	case !f.overlaps(s.since, s.at):
 	case disrupts(f.Incident) && hits(f.Incident, s.nodes...), f.Of().Ends && hits(f.Incident, s.involved(s.update)...):
 		return possible
 	}
@@ -56,9 +61,11 @@ func (s *scene) leavesOpen(f Fault) bool {
 	})
 }
 
-// splitsReplicas reports whether any node of a system without a leader has missed the update. It can spread its old data later.
+// splitsReplicas reports whether any node of a system without a leader has missed the update. It can spread its old data once
+// it is back.
 func (s *scene) splitsReplicas(f Fault) bool {
-	return s.run.Manifest.NoFailover && s.hasUpdate && takesAway(f.Incident) && f.overlaps(s.update.Invoke, s.update.Complete)
+	missed := s.hasUpdate && takesAway(f.Incident) && f.overlaps(s.update.Invoke, s.update.Complete)
+	return s.run.Manifest.NoFailover && missed && f.End < s.end
 }
 
 // interferes reports whether a fault has hit an operation's nodes while it ran. A wrong clock does not hold a request up.
@@ -160,6 +167,8 @@ func (s *scene) interruptsUpdate(f Fault) bool {
 	origins := s.involved(update)
 	if leader := cmp.Or(s.leaders.at(update.Invoke).leader, f.TakesLeader()); leader != "" {
 		origins = append(xslices.Filter(origins, func(node string) bool { return node != update.Server() }), leader)
+	} else if f.Of().Ends { // Any node may own the data, such as the one that lacks it later.
+		origins = append(origins, s.nodes...)
 	}
 	soonAfter := f.Write == nil && update.Complete <= f.Begin && f.Begin <= min(update.Complete+lingering, s.at)
 	return s.interferes(f, update) || soonAfter && hits(f.Incident, origins...)
@@ -177,7 +186,24 @@ func (s *scene) interruptsAnswer(f Fault) bool {
 		nodes = []string{term.leader}
 	}
 	hasMet := f.overlaps(answer.Invoke-lingering, answer.Invoke) || answer.Invoke < f.Begin && f.End < answer.Complete
-	return disrupts(f.Incident) && hasMet && hits(f.Incident, nodes...)
+	return disrupts(f.Incident) && hasMet && hits(f.Incident, nodes...) && !s.hasSettledSince(f)
+}
+
+// hasSettledSince reports whether a fault was over before the update, and the node that gave the wrong answer had given
+// many right ones since. The fault would have shown in those.
+func (s *scene) hasSettledSince(f Fault) bool {
+	const many = 10
+	if f.End >= s.since {
+		return false
+	}
+	answers := 0
+	for o := range s.run.History.Each() {
+		inBetween := f.End <= o.Invoke && o.Complete < s.answer.Invoke
+		if inBetween && o.Outcome == history.OK && o.Server() == s.answer.Server() && s.isRead(o) {
+			answers++
+		}
+	}
+	return answers >= many
 }
 
 // newTerm returns the term in which the answer was given, and whether that had just begun.

@@ -206,10 +206,10 @@ func (s *scene) evidenceRows(faults []Fault) (rows []Row) {
 		rows = []Row{{named, "not found; nothing in the run links a fault to the violation, or rules one out"}}
 	}
 	switch families := xslices.Distinct(xslices.Map(near, Fault.Noun)); {
-	case len(near) > 1:
+	case len(near) > maxLinked:
 		return append(rows, Row{coincident, fmt.Sprintf("%s (%s)", plural.Count(len(near), "fault"), strings.Join(plural.Abridge(families, maxEvents), ", "))})
-	case len(near) == 1:
-		return append(rows, Row{coincident, near[0].String()})
+	case len(near) > 0:
+		return append(rows, Row{coincident, strings.Join(xslices.Map(near, Fault.String), "; ")})
 	case len(rows) > 0, slices.ContainsFunc(run.Events, isUnclear):
 		return rows
 	}

@@ -24,7 +24,7 @@ func (s *scene) changes() string {
 		return ""
 	}
 	from := min(s.since, s.at-recently)
-	all := s.restarts(s.at - recently)
+	all := s.restarts(max(s.at-recently, min(s.since, s.at-lingering)))
 	for _, node := range s.nodes {
 		installed := xslices.Filter(s.logged.installations, func(line sighting) bool {
 			return line.node == node && from <= line.at && line.at <= s.at

@@ -97,11 +97,11 @@ func wantRows(t *testing.T, run *history.Run, v anomaly.Violation, want ...Row) 
 func TestClockThatReversesTwoWritesComesBeforeALaterKill(t *testing.T) {
 	witness := []history.Operation{write("n1", 1000, 1), write("n2", 2000, 2), read("n1", 9000, 1)}
 	clock := func(offset time.Duration) *history.Run {
-		return trial(witness, edited(fault("clock", 1500, 2500, "n2"), offBy(offset)), fault("kill", 3000, 3100, "n1"), fault("kill", 4000, 4100, "n1"))
+		return trial(witness, edited(fault("clock", 1500, 2500, "n2"), offBy(offset)), fault("kill", 3500, 3600, "n1"), fault("kill", 4000, 4100, "n1"))
 	}
 	restarted := Row{changed, "n1 restarted at 4.100 s"}
 	wantRows(t, clock(-time.Hour), staleRead(witness...),
-		Row{likely, "wrong clock on n2 from 1.500 s to 2.500 s"}, Row{coincident, "2 faults (kill)"}, restarted)
+		Row{likely, "wrong clock on n2 from 1.500 s to 2.500 s"}, Row{coincident, "kill of n1 at 3.500 s; kill of n1 at 4.000 s"}, restarted)
 	for _, harmless := range []time.Duration{time.Hour, -500 * ms} {
 		if rows := Of(clock(harmless), staleRead(witness...)).Rows; rows[0].Label != named {
 			t.Errorf("an error of %v keeps the order, but the rows are %v", harmless, rows)
@@ -153,7 +153,7 @@ func TestEpisodeIsToldInOneSentence(t *testing.T) {
 		Row{"", "wrong clock on n2 from 2.000 s to 5.100 s"},
 		Row{"", "pause of n2 from 2.001 s to 5.000 s, while it led"},
 		Row{coincident, "kill of n2 at 0.100 s"},
-		Row{changed, "n2 restarted at 0.200 s; n1 took over from n2 as the leader between 2.001 s and 5.000 s"})
+		Row{changed, "n1 took over from n2 as the leader between 2.001 s and 5.000 s"})
 }
 
 func TestNodeIsBehindUntilItInstallsASnapshot(t *testing.T) {
@@ -260,5 +260,53 @@ func TestLossThatOnlyShowsAfterTheFinalRestartIsDueToThat(t *testing.T) {
 	wantRows(t, run, v, restart, Row{"", "80 replays were too few to prove that"})
 	if got, want := Identity(run, v), "stale read after restart"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestLateReleaseIsNotTheWrongAnswer(t *testing.T) {
+	lock := func(kind history.Kind, node string, at int) history.Operation {
+		o := read(node, at)
+		o.Kind = kind
+		return o
+	}
+	witness := []history.Operation{lock(history.Acquire, "n1", 1000), lock(history.Acquire, "n2", 2200), lock(history.Release, "n1", 6000)}
+	run := trial(witness, fault("kill", 1700, 2150, "n1"), fault("pause", 5900, 7000, "n1"))
+	rows := Of(run, anomaly.Violation{Anomaly: anomaly.HeldTwice, Key: "k", Witness: witness}).Rows
+	if want := (Row{likely, "kill of n1 at 1.700 s"}); rows[0] != want {
+		t.Errorf("got %v, want %v first", rows, want)
+	}
+}
+
+func TestWithoutALeaderOnlyAnAbsenceExplainsADivergence(t *testing.T) {
+	witness := []history.Operation{write("n3", 1000, 2), read("n1", 90_000), read("n3", 90_001, 2)}
+	diverged := anomaly.Violation{Anomaly: "broken: converges", Key: "k", Witness: witness}
+	for want, events := range map[string][]history.Event{likely: fault("pause", 900, 2000, "n1"), named: fault("kill", 1100, 1200, "n3")} {
+		run := trial(witness, events)
+		run.Manifest.NoFailover = true
+		if rows := Of(run, diverged).Rows; rows[0].Label != want {
+			t.Errorf("got %v, want the label %q", rows, want)
+		}
+	}
+}
+
+func TestRestartIsNotLinkedOnceItsNodeAnswersRightlyAgain(t *testing.T) {
+	witness := []history.Operation{write("n1", 3500, 2), read("n3", 3510)}
+	var answers []history.Operation
+	for at := 3300; at < 3490; at += 10 {
+		answers = append(answers, read("n3", at))
+	}
+	for want, earlier := range map[string][]history.Operation{likely: nil, named: answers} {
+		run := trial(append(earlier, witness...), fault("kill", 2000, 3270, "n3"))
+		if rows := Of(run, staleRead(witness...)).Rows; rows[0].Label != want {
+			t.Errorf("after %d right answers: got %v, want the label %q", len(earlier), rows, want)
+		}
+	}
+}
+
+func TestKillOfTheNodeThatLacksAnUpdateJustAfterItIsLinked(t *testing.T) {
+	witness := []history.Operation{write("n3", 7493, 2), read("n1", 35_000)}
+	run := trial(witness, fault("kill", 7536, 8000, "n1"), fault("kill", 21_000, 21_700, "n1"))
+	if got, want := Of(run, staleRead(witness...)).Rows[0], (Row{likely, "kill of n1 at 7.536 s"}); got != want {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -71,12 +71,19 @@ func (q *Inquiry) sceneOf(v anomaly.Violation) *scene {
 	return s
 }
 
-// locateAnswer takes the last operation of the witness for the wrong answer, and the last update before it for the one that
-// was missed. If there is none, an earlier answer contradicts the last.
+// locateAnswer takes the last answer of the witness for the wrong one, and the last update before it for the one that was
+// missed. If there is none, an earlier answer contradicts the last.
 func (s *scene) locateAnswer() {
 	witness := s.violation.Witness
-	earlier := witness[:len(witness)-1]
-	s.answer = momentary(witness[len(earlier)])
+	last := len(witness) - 1
+	for last > 0 && (witness[last].Outcome == history.Info || s.classOf(&witness[last]) == opclass.Auxiliary) { // such as a late release
+		last--
+	}
+	if last == 0 {
+		last = len(witness) - 1
+	}
+	earlier := witness[:last]
+	s.answer = momentary(witness[last])
 	if updates := xslices.Filter(earlier, func(o history.Operation) bool { return !s.isRead(&o) }); len(updates) > 0 {
 		earlier = updates
 	}
@@ -88,6 +95,9 @@ func (s *scene) locateAnswer() {
 	s.since = s.answer.Invoke
 	if s.hasUpdate {
 		s.since = s.update.Invoke
+	}
+	if other := witness[max(last-1, 0)]; s.shows(s.answer) && s.isRead(&other) && other.Invoke > s.update.Complete && !s.shows(other) {
+		s.answer = other // Two replicas differ, and this one lacks the update.
 	}
 	s.nodes = s.involved(s.answer)
 	s.narrow()
@@ -131,10 +141,12 @@ func (s *scene) narrow() {
 		s.answer, reads = reads[first], reads[:first]
 		s.nodes = s.involved(s.answer)
 	}
-	right := xslices.Filter(reads, func(o history.Operation) bool {
-		return s.update.Input.Len() > 0 && slices.Contains(o.Output.Ints(), lastOf(s.update.Input))
-	})
-	s.since = max(s.since, s.lastAlike(s.answer, right).Invoke)
+	s.since = max(s.since, s.lastAlike(s.answer, xslices.Filter(reads, s.shows)).Invoke)
+}
+
+// shows reports whether a read has returned the update's value.
+func (s *scene) shows(read history.Operation) bool {
+	return s.update.Input.Len() > 0 && s.isRead(&read) && slices.Contains(read.Output.Ints(), lastOf(s.update.Input))
 }
 
 // lastAlike returns the last of some reads that had ended before an answer and involved the same nodes, or a zero one.
@@ -159,9 +171,14 @@ func (s *scene) involved(o history.Operation) []string {
 	return xslices.Filter(xslices.Distinct(nodes), func(node string) bool { return node != "" })
 }
 
-func (q *Inquiry) isRead(o *history.Operation) bool {
+func (q *Inquiry) isRead(o *history.Operation) bool { return q.classOf(o) == opclass.Reads }
+
+func (q *Inquiry) classOf(o *history.Operation) opclass.Class {
 	request, sent := opclass.RequestOf(o, q.run.Manifest.Kinds, q.run.Manifest.Timeout)
-	return sent && request.Class == opclass.Reads
+	if !sent {
+		return opclass.Auxiliary
+	}
+	return request.Class
 }
 
 func lastOf(value history.Value) int64 { return value.At(value.Len() - 1) }
@@ -191,6 +208,15 @@ func (s *scene) finalRestart() (at time.Duration, found bool) {
 	restart := xslices.Find(s.run.Events, func(e history.Event) bool { return e.Type == history.Restart })
 	at = restart.Time - restart.Took
 	return at, restart.Took > 0 && at <= s.at
+}
+
+// Harmed returns the time by which the harm that a violation shows was done.
+func (q *Inquiry) Harmed(v anomaly.Violation) time.Duration {
+	s := q.sceneOf(v)
+	if restart, restarted := s.finalRestart(); restarted && s.symptom == wrongAnswer {
+		return restart
+	}
+	return s.at
 }
 
 // RestartText describes the restart that follows the final reads.

@@ -57,7 +57,8 @@ const delayFamily = "goroutine delay"
 
 // events lists what was injected before the case's violation.
 func (c *Case) events(trace inspect.Trace) (events []event) {
-	faults, firstLoss := cause.In(c.Run).Faults(c.Violation), history.Never
+	inquiry := cause.In(c.Run)
+	faults, firstLoss := inquiry.Faults(c.Violation), history.Never
 	for i, f := range faults {
 		if faults[i].Lost = trace.Lost[f.Fault]; len(faults[i].Lost) > 0 {
 			firstLoss = min(firstLoss, f.Begin)
@@ -89,7 +90,7 @@ func (c *Case) events(trace inspect.Trace) (events []event) {
 	for _, setting := range xslices.Distinct(trace.Injected.Settings) {
 		events = append(events, event{weight: weight{prior: settingPrior, worth: 1, family: "unusual setting"}, setting: &setting})
 	}
-	delays, prior := c.suspectDelays(trace.Injected.Delays, faults), delayPrior
+	delays, prior := c.suspectDelays(trace.Injected.Delays, faults, inquiry.Harmed(c.Violation)), delayPrior
 	if len(faults) == 0 || !faults[0].Linked {
 		prior *= 4
 	}
@@ -105,8 +106,8 @@ func (c *Case) events(trace inspect.Trace) (events []event) {
 }
 
 // suspectDelays returns one delay of each site. Those come first that held up an operation of the witness for the longest,
-// or that the most suspect fault interrupted.
-func (c *Case) suspectDelays(delays []inspect.Delay, faults []cause.Fault) []inspect.Delay {
+// or that the most suspect fault interrupted. Those after the time of the harm come last.
+func (c *Case) suspectDelays(delays []inspect.Delay, faults []cause.Fault, harmed time.Duration) []inspect.Delay {
 	moments := xslices.Map(c.Violation.Witness, func(o history.Operation) history.Interval {
 		return history.Interval{From: o.Invoke, To: min(max(o.Complete, o.Invoke), o.Invoke+eventMargin)}
 	})
@@ -118,6 +119,9 @@ func (c *Case) suspectDelays(delays []inspect.Delay, faults []cause.Fault) []ins
 	}
 	distance := func(d inspect.Delay) time.Duration {
 		least := history.Never
+		if d.Time > harmed {
+			return least
+		}
 		for _, m := range moments {
 			least = min(least, max(m.From-d.Time-d.Length, d.Time-m.To, 0))
 		}

@@ -160,6 +160,8 @@ func (c *Case) conclude(events []event, kept []int, need func(...int) float64, t
 		found.Events = append(found.Events, described)
 		named = append(named, oneOf[0])
 	}
+	isDelay := func(i int) bool { return events[i].delay != nil }
+	kept = append(slices.DeleteFunc(slices.Clone(kept), isDelay), xslices.Filter(kept, isDelay)...) // A delay may only help a fault to hit.
 	for _, family := range xslices.Distinct(xslices.FilterMap(kept, func(i int) (string, bool) { return events[i].family, events[i].family != "" })) {
 		members := xslices.Filter(kept, func(i int) bool { return events[i].family == family })
 		singled := xslices.Filter(members, func(i int) bool { return need(i) >= likely || events[i].destroyedData() && need(i) >= likelierThanNot })
