@@ -61,8 +61,12 @@ func (d Description) addFailure(s *summary.Summary, knownFindings string) {
 	s.NotTested = d.caveats // The gaps say little, because the hunt may have stopped after any number of seeds.
 	d.findings[0].show(s)
 	for _, other := range d.findings[1:] {
-		if !other.Expected {
-			s.Add("also found", cmp.Or(other.ID, other.Title())+"; see "+relative(other.Dir))
+		if other.Expected {
+			continue
+		}
+		s.Add("also found", cmp.Or(other.ID, other.Title())+"; see "+relative(other.Dir))
+		if other.unfinished != "" {
+			s.Add("not finished", "for that finding, "+other.unfinished)
 		}
 	}
 	d.addTested(s, fmt.Sprintf("found in %d of ", d.findings[0].Seeds))

@@ -25,14 +25,16 @@ const (
 
 // examine finds the cause of each unexpected finding, and shrinks and explains its run if the options allow time for that.
 // The findings share one budget, of which each gets an equal part of what the earlier ones have left.
-func (s *search) examine(ctx context.Context, all []Finding) {
+func (s *search) examine(ctx context.Context, all []Finding) { s.examineWithin(ctx, all, examineTime) }
+
+func (s *search) examineWithin(ctx context.Context, all []Finding, shared time.Duration) {
 	findings := xslices.FilterMap(xslices.Indices[int](len(all)), func(i int) (*Finding, bool) {
 		return &all[i], !all[i].Expected && all[i].Checked
 	})
 	if len(findings) == 0 || ctx.Err() != nil {
 		return
 	}
-	budget := examineTime + time.Duration(len(findings))*(max(s.options.Shrink, 0)+max(s.options.Explain, 0))
+	budget := shared + time.Duration(len(findings))*(max(s.options.Shrink, 0)+max(s.options.Explain, 0))
 	if s.workers.Binary.Repeats || s.options.Shrink > 0 {
 		if !s.options.KeepGoing {
 			s.announce(findings[0].Example)
