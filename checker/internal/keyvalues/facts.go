@@ -122,7 +122,9 @@ func (s *store) observe(e kv.Entry, observer part, phantom anomaly.Name) bool {
 		}
 	default:
 		reveals := o.revision == 0 && e.Revision != 0
-		if reveals || !o.reported && (e.Revision != 0 || o.revision == 0) && (o.revealer.Operation == nil || observer.Complete < o.revealer.Complete) {
+		showsAsMuch := e.Revision != 0 || o.revision == 0
+		isFirst := o.revealer.Operation == nil || observer.Complete < o.revealer.Complete
+		if reveals || !o.reported && showsAsMuch && isFirst {
 			o.revealer = observer
 		}
 		o.decided, o.succeeded, o.revision = true, p.succeeded, cmp.Or(o.revision, e.Revision)

@@ -58,7 +58,10 @@ func (l *lock) expire(lease lease) {
 
 // releasedAfter reports whether the hold ended with a release that may have taken effect after a time.
 func (h *hold) releasedAfter(t time.Duration) bool {
-	return h.end != nil && h.end.Kind == history.Release && h.end.Outcome != history.Fail && h.end.Complete > t
+	if h.end == nil || h.end.Kind != history.Release {
+		return false
+	}
+	return h.end.Outcome != history.Fail && h.end.Complete > t
 }
 
 // lateRelease returns a release by a former holder that may have freed the lock between two acquires, or nil.
