@@ -298,7 +298,7 @@ var engines = []string{string(checker.Zones), string(checker.Search), string(che
 func foreignFlags(command *cobra.Command, foreign *jepsen.Options) {
 	command.Flags().StringVar((*string)(&foreign.Independent), "independent", string(jepsen.Auto), "whether values are [key value] tuples; the `mode` is yes, no, or auto to detect it")
 	command.Flags().StringVar(&foreign.Initial, "initial", "", "initial EDN `value` of every register, counter, transaction key or bank account, or a map from keys or accounts to values (default: nil; a bank needs this or --total)")
-	command.Flags().Var(commaList{&foreign.Fields}, "field", "read a field of the history as process, type, f, value, key, time, index, node or error, or ignore it, as in key=register or ignore=shard; the `mapping` may be repeated")
+	command.Flags().Var(commaList{&foreign.Fields}, "field", "read a field of the history as process, type, f, value, key, time, index, node or error, or ignore it, as in key=register, node=meta.node or ignore=shard; the `mapping` may be repeated")
 	command.Flags().StringVar(&foreign.Arguments, "arguments", "", "`event` that holds an update's argument if the two disagree: invocation or completion (default: refuse such a history)")
 	group(command.Flags(), jepsenFlags, "independent", "initial", "field", "arguments")
 }

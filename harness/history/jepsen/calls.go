@@ -1,6 +1,7 @@
 package jepsen
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -75,9 +76,7 @@ func (d *callReader) read(c *call, r *record) error {
 	if r.uninvoked {
 		in, c.input = out, withoutReads(c.output)
 	}
-	if in[nodeField].kind == text {
-		c.node = in[nodeField].text
-	}
+	c.node = cmp.Or(nodeName(&in[nodeField]), nodeName(&out[nodeField]))
 	switch key := &out[keyField]; {
 	case key.kind <= null:
 	case c.key.kind <= null:
@@ -86,6 +85,17 @@ func (d *callReader) read(c *call, r *record) error {
 		return &history.LineError{Line: c.completed, Err: fmt.Errorf("p%d completes :%s with :key %.40s, but invoked it with :key %.40s on line %d", c.process, clip(c.f), *key, c.key, c.line)}
 	}
 	return nil
+}
+
+// nodeName returns the name that a :node holds, or "".
+func nodeName(d *datum) string {
+	switch d.kind {
+	case text, keyword:
+		return d.text
+	case integer:
+		return d.String()
+	}
+	return ""
 }
 
 // equal reports whether Clojure calls two values equal.

@@ -38,7 +38,7 @@ type batch struct {
 	err     error  // found after the entries
 
 	mapping fieldMap
-	mapped  map[string]bool   // the fields of the mapping that were found
+	mapped  []string          // the fields of the mapping that were found
 	words   map[string]string // interned names of functions, fields and processes
 	decoder decoder
 }
@@ -46,11 +46,7 @@ type batch struct {
 func (b *batch) run(f format) {
 	b.scanner = scanner{in: b.text, line: 1, more: !b.last, out: b.out[:0]}
 	b.entries, b.used, b.lines, b.err = b.entries[:0], 0, 0, nil
-	b.mapping = f.mapping
-	if b.mapped == nil {
-		b.mapped = map[string]bool{}
-	}
-	clear(b.mapped)
+	b.mapping, b.mapped = f.mapping, b.mapped[:0]
 	f.parse(b)
 	b.encoded = string(b.out)
 	var values fields

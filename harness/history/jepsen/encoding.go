@@ -22,6 +22,24 @@ func appendText(to []byte, of kind, content []byte) []byte {
 	return append(binary.AppendUvarint(append(to, byte(of)), uint64(len(content))), content...)
 }
 
+// appendDatum encodes a value that was decoded.
+func appendDatum(to []byte, d datum) []byte {
+	switch d.kind {
+	case absent, null:
+		return append(to, byte(null))
+	case integer:
+		return appendInteger(to, d.number)
+	case vector, list, set, mapping:
+		to = binary.AppendUvarint(append(to, byte(d.kind)), uint64(len(d.items)))
+	default:
+		to = appendText(to, d.kind, []byte(d.text))
+	}
+	for _, item := range d.items {
+		to = appendDatum(to, item)
+	}
+	return to
+}
+
 // encodedText returns the text of an encoded string, keyword, symbol or literal, and nil
 // for any other value.
 func encodedText(value []byte) []byte {

@@ -24,6 +24,8 @@ type entry struct {
 
 	indexed, final bool
 	valued         bool // it has a :value
+	identified     bool // it has a :process or an :f
+	suspect        bool // it is a marker with one sign of an operation
 
 	// Of a line in a log:
 	doubtful     bool // it is noise unless it fits the pending operations
@@ -42,6 +44,7 @@ const (
 	skipped                  // a line of a log that is not an operation
 	truncated                // the incomplete event at the end of the file
 	bracket                  // of a collection that holds the events
+	marker                   // a map that is not an event, such as the start of a phase
 )
 
 func typeNamed(word []byte) (entryType, bool) {

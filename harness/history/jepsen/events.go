@@ -40,6 +40,7 @@ type pairing struct {
 
 	torn         string
 	skipped      lineRanges
+	markers      markers
 	afterSkipped bool // the previous entry was skipped
 	firstMap     int  // the first skipped line that looks like an operation in EDN or JSON
 	uninvoked    int  // operations that have only a completion
@@ -64,7 +65,9 @@ func newPairing(limit int64) *pairing {
 // take adds the entries of a batch.
 func (p *pairing) take(b *batch, linesBefore int) error {
 	p.largest = max(p.largest, b.largest)
-	maps.Copy(p.mapped, b.mapped)
+	for _, name := range b.mapped {
+		p.mapped[name] = true
+	}
 	for i := range b.entries {
 		e := &b.entries[i]
 		e.line += linesBefore
@@ -90,6 +93,9 @@ func (p *pairing) add(e *entry, encoded string) error {
 	switch {
 	case e.what == bracket:
 		return p.bracket(e.bracket)
+	case e.what == marker:
+		p.markers.add(e)
+		return nil
 	case e.what == truncated, e.what == skipped && e.unterminated && p.records.len > 0 && (p.pending > 0 || !afterSkipped):
 		p.torn = fmt.Sprintf("line %d is truncated", e.line)
 		return nil
@@ -350,6 +356,9 @@ func (p *pairing) finish() (notes []string) {
 	slices.Sort(p.samples)
 	if p.skipped.count > 0 {
 		notes = append(notes, "Skipped as not an operation: "+p.skipped.String()+".")
+	}
+	if p.markers.lines.count > 0 {
+		notes = append(notes, p.markers.note())
 	}
 	if p.unpaired != nil {
 		notes = append(notes, "The history has no invocations, so only the order within each process is known, and guarantees about real time cannot be checked.")

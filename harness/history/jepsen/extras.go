@@ -79,15 +79,18 @@ func ignoredNote(extras []*extra) string {
 // isNamed reports whether one of the words in the field's name is in a list. The words of
 // "wallTime_ns" are wall, time and ns.
 func (x *extra) isNamed(list []string) bool {
+	return slices.ContainsFunc(wordsOf(x.name), func(word string) bool { return slices.Contains(list, word) })
+}
+
+func wordsOf(name string) []string {
 	var spaced strings.Builder
 	previous := ' '
-	for _, r := range x.name {
+	for _, r := range name {
 		if unicode.IsUpper(r) && unicode.IsLower(previous) {
 			spaced.WriteByte(' ')
 		}
 		spaced.WriteRune(unicode.ToLower(r))
 		previous = r
 	}
-	words := strings.FieldsFunc(spaced.String(), func(r rune) bool { return !unicode.IsLetter(r) })
-	return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(list, word) })
+	return strings.FieldsFunc(spaced.String(), func(r rune) bool { return !unicode.IsLetter(r) })
 }

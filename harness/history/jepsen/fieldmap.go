@@ -18,6 +18,8 @@ var meanings = map[string]fieldName{
 type fieldMap struct {
 	meaning  map[string]fieldName // by the field's name in the file, as plainWord spells it
 	replaced [ignoredField]bool   // another field has this meaning
+	// containers has every proper prefix of a path, such as "meta" for "meta.node".
+	containers map[string]bool
 }
 
 func parseFieldMap(pairs string) (fieldMap, error) {
@@ -25,10 +27,10 @@ func parseFieldMap(pairs string) (fieldMap, error) {
 	if pairs == "" {
 		return m, nil
 	}
-	m.meaning = map[string]fieldName{}
+	m.meaning, m.containers = map[string]fieldName{}, map[string]bool{}
 	for pair := range strings.SplitSeq(pairs, ",") {
 		left, right, _ := strings.Cut(pair, "=")
-		meaning, known := meanings[strings.TrimSpace(left)]
+		meaning, known := meanings[strings.ToLower(strings.TrimSpace(left))]
 		name := string(plainWord([]byte(strings.TrimSpace(right))))
 		if !known || name == "" {
 			return m, fmt.Errorf("invalid field mapping %.40q: want MEANING=FIELD, such as key=register, where MEANING is one of %s",
@@ -38,6 +40,9 @@ func parseFieldMap(pairs string) (fieldMap, error) {
 			return m, fmt.Errorf("the field %.40q is mapped twice; give it one meaning", name)
 		}
 		m.meaning[name] = meaning
+		if err := m.addContainers(name); err != nil {
+			return m, err
+		}
 		if meaning != ignoredField {
 			m.replaced[meaning] = true
 		}
@@ -52,7 +57,9 @@ func (b *batch) meaningOf(spelled []byte) fieldName {
 	}
 	plain := plainWord(spelled)
 	if meaning, mapped := b.mapping.meaning[string(plain)]; mapped {
-		b.mapped[b.intern(plain)] = true
+		if name := b.intern(plain); !slices.Contains(b.mapped, name) {
+			b.mapped = append(b.mapped, name)
+		}
 		return meaning
 	}
 	if usual := fieldNamed(spelled); usual == ignoredField || !b.mapping.replaced[usual] {
@@ -65,7 +72,7 @@ func (b *batch) meaningOf(spelled []byte) fieldName {
 func (m fieldMap) checkUsed(found map[string]bool) error {
 	for _, name := range slices.Sorted(maps.Keys(m.meaning)) {
 		if !found[name] && m.meaning[name] != ignoredField {
-			return fmt.Errorf("no operation has the field %.40q that --field names; check its spelling", name)
+			return fmt.Errorf("no operation has the field %.40q that --field names; check its spelling, and write a nested field as in meta.node", name)
 		}
 	}
 	return nil

@@ -15,7 +15,10 @@
 // with a :key and the functions :get, :put and :append.
 //
 // The same may be JSON, a line or an array of objects: {"process":0,"type":"ok",
-// "f":"write","value":3}. Fields are named as in EDN, and null is nil.
+// "f":"write","value":3}. Fields are named as in EDN, and null is nil. A micro-operation may
+// be a map, such as {"f":"append","key":"x","value":1}. A map without a process, a function or
+// another sign of an operation is a marker, which is skipped. Times since 1970 are counted
+// from the first event.
 //
 // Jepsen's logs, among them those that Porcupine is tested with, and its
 // history.txt hold an operation a line, too, as process, type, function, value
@@ -81,7 +84,8 @@ type Options struct {
 	Initial string
 	// Fields gives meanings to the fields of a history, as comma-separated pairs such as
 	// "key=register,time=timestamp,ignore=shard". The meanings are process, type, f, value, key,
-	// time, index, node, error and ignore. In a text log, the only such field is "column5", which
+	// time, index, node, error and ignore. A field may be a path, such as "meta.node" or "args.0".
+	// In a text log, the only such field is "column5", which
 	// follows the value after a tab. It is an error to map a field that no operation has.
 	Fields string
 	// Arguments says which event holds the argument of an update whose two events disagree:
@@ -248,10 +252,14 @@ func read(r io.Reader, o Options, chunkSize int) (Import, error) {
 		return Import{}, at(p.firstMap, errors.New("this looks like an operation, but the file does not begin as EDN or JSON; remove the text before the first operation"))
 	case p.records.len == 0 && p.torn != "":
 		return Import{}, fmt.Errorf("contains no complete operation: %s", p.torn)
+	case p.records.len == 0 && p.markers.lines.count > 0:
+		return Import{}, p.markers.nothingElse()
 	case p.records.len == 0:
 		return Import{}, ErrNoOperations
 	case p.unpaired != nil && !p.updatesRegisters():
 		return Import{}, p.unpaired
+	case p.uninvoked > 0 && p.markers.suspect != 0:
+		return Import{}, p.markers.mayBeUninvoked()
 	case p.torn != "":
 		p.torn = fmt.Sprintf("%s; read the %d operations before that point", p.torn, p.records.len)
 	}
@@ -295,6 +303,7 @@ func (made *Import) order(p *pairing, mapping fieldMap) (err error) {
 	}
 	made.note(ignoredNote(p.extras))
 	made.note(note)
+	made.note(p.rebase(mapping.timeUnit()))
 	made.Events, made.History.Untimed = p.schedule(byTime)
 	return nil
 }

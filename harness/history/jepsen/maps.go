@@ -70,16 +70,19 @@ func at(line int, err error) error {
 	return &history.LineError{Line: line, Err: err}
 }
 
+// A reading is the state of the parser within one operation.
+type reading struct {
+	*entry
+	seen    [ignoredField + 1]bool
+	value   [2]int // where the :value is encoded
+	problem error  // reported only if the map is complete
+}
+
 // operation reads one map, whose first byte is c.
 func (b *batch) operation(e *entry, c byte) (err error) {
 	e.from = len(b.out)
-	for c == '#' && b.at+1 < len(b.in) && beginsTag(b.in[b.at+1]) { // #jepsen.history.Op
-		if _, err = b.token(2); err == nil {
-			c, err = b.begin(0)
-		}
-		if err != nil {
-			return err
-		}
+	if c, err = b.skipTags(c, 0); err != nil {
+		return err
 	}
 	if c != '{' {
 		if err := b.valueAt(c, 1); err != nil {
@@ -87,58 +90,100 @@ func (b *batch) operation(e *entry, c byte) (err error) {
 		}
 		return fmt.Errorf("%.40s is not an operation; want a map such as {:type :invoke, :process 0, :f :read, :value nil}", strconv.Quote(b.decoded(e.from).String()))
 	}
-	b.at++
-	var seen [ignoredField + 1]bool
-	var problem error // reported only if the map is complete
-	for {
-		if c, err = b.begin(1); err != nil {
-			return err
+	start, mapped := b.scanner, len(b.mapped)
+	r := reading{entry: e}
+	if err := b.members(&r, container{depth: 1}); err != nil {
+		return err
+	}
+	if !e.identified && b.readMarker(&r, start) {
+		b.out, b.largest, b.mapped = b.out[:e.from], start.largest, b.mapped[:mapped]
+		e.to = e.from
+		return nil
+	}
+	err = cmp.Or(r.missing(), b.rewriteSteps(&r))
+	e.to, e.valued = len(b.out), r.seen[valueField]
+	return err
+}
+
+// missing returns the first thing that keeps a complete map from being an event.
+func (r *reading) missing() error {
+	if r.problem == nil && !r.seen[typeField] {
+		return fmt.Errorf("%w%s", unknownType(""), r.mappingAdvice("type"))
+	}
+	return r.problem
+}
+
+// skipTags skips tags such as #jepsen.history.Op, and returns the first byte of the value behind them.
+func (b *batch) skipTags(c byte, depth int) (_ byte, err error) {
+	for c == '#' && b.at+1 < len(b.in) && beginsTag(b.in[b.at+1]) {
+		if _, err = b.token(2); err == nil {
+			c, err = b.begin(depth)
 		}
-		if c == '}' {
-			break
+		if err != nil {
+			return 0, err
 		}
-		start := len(b.out)
-		spelled, err := b.fieldName(c)
+	}
+	return c, nil
+}
+
+// members reads the fields of the map that begins at the next byte.
+func (b *batch) members(r *reading, in container) error {
+	for b.at++; ; {
+		c, err := b.begin(in.depth)
 		if err != nil {
 			return err
 		}
-		name, unknown := b.meaningOf(spelled), ""
-		switch {
-		case name == unknownField:
-			unknown = b.intern(spelled)
-			e.unknown = cmp.Or(e.unknown, unknown)
-		case seen[name] && name != ignoredField && b.mapping.replaced[name]:
-			problem = fmt.Errorf("the operation has :%s and another field that --field gives the same meaning", clip(string(spelled)))
-		case seen[name] && name != ignoredField:
-			problem = fmt.Errorf("the operation has :%s twice", clip(string(spelled)))
+		if c == '}' {
+			b.at++
+			return nil
 		}
-		seen[name], b.out = true, b.out[:start]
-		if c, err = b.begin(1); err != nil {
+		start := len(b.out)
+		spelled, err := b.fieldName(c, in.depth+1)
+		if err != nil {
+			return err
+		}
+		f := b.memberOf(in, spelled)
+		b.out = b.out[:start]
+		if c, err = b.begin(in.depth); err != nil {
 			return err
 		}
 		if c == '}' {
 			return b.fault("a map has a key without a value")
 		}
-		b.out = append(b.out, byte(name))
-		largest := b.largest
-		if err := b.valueAt(c, 2); err != nil {
+		if f.isContainer {
+			err = b.descend(r, f, c)
+		} else {
+			err = b.field(r, f, c)
+		}
+		if err != nil {
 			return err
 		}
-		if name != valueField && name != sawField {
-			b.largest = largest
-		}
-		problem = cmp.Or(b.endField(e, name, unknown, start), problem)
 	}
-	b.at++
-	e.to, e.valued = len(b.out), seen[valueField]
+}
+
+// field reads the value of a field, whose first byte is c.
+func (b *batch) field(r *reading, f member, c byte) error {
 	switch {
-	case problem != nil:
-		return problem
-	case !seen[typeField] && e.unknown != "":
-		return fmt.Errorf("%w%s", unknownType(""), e.mappingAdvice("type"))
-	case !seen[typeField]:
-		return unknownType("")
+	case f.meaning == unknownField:
+		r.unknown = cmp.Or(r.unknown, f.name)
+	case !r.seen[f.meaning] || f.meaning == ignoredField:
+	case b.mapping.replaced[f.meaning]:
+		r.problem = fmt.Errorf("the operation has :%s and another field that --field gives the same meaning", clip(f.name))
+	default:
+		r.problem = fmt.Errorf("the operation has :%s twice", fieldNames[f.meaning])
 	}
+	r.seen[f.meaning] = true
+	start, largest := len(b.out), b.largest
+	b.out = append(b.out, byte(f.meaning))
+	if err := b.valueAt(c, f.depth); err != nil {
+		return err
+	}
+	if f.meaning == valueField {
+		r.value = [2]int{start + 1, len(b.out)}
+	} else if f.meaning != sawField {
+		b.largest = largest
+	}
+	r.problem = cmp.Or(b.endField(r.entry, f.meaning, f.name, start), r.problem)
 	return nil
 }
 
@@ -156,17 +201,24 @@ func (b *batch) endField(e *entry, name fieldName, spelled string, start int) (e
 func (b *batch) decoded(from int) datum { return new(decoder).decode(string(b.out[from:])) }
 
 // fieldName reads a key of an operation's map. The result is valid until out changes.
-func (b *batch) fieldName(c byte) ([]byte, error) {
+func (b *batch) fieldName(c byte, depth int) ([]byte, error) {
 	if c == ':' {
 		token, err := b.token(1)
 		return token[1:], err
 	}
 	start, largest := len(b.out), b.largest
-	if err := b.valueAt(c, 2); err != nil {
+	if err := b.valueAt(c, depth); err != nil {
 		return nil, err
 	}
 	b.largest = largest
 	return encodedText(b.out[start:]), nil
+}
+
+// fieldNames are the usual names of the fields.
+var fieldNames = [ignoredField]string{
+	valueField: "value", keyField: "key", sawField: "saw", errorField: "error", nodeField: "node", familyField: "family",
+	rebalanceField: "rebalance-log", typeField: "type", functionField: "f", processField: "process", timeField: "time",
+	indexField: "index", finalField: "final?",
 }
 
 func fieldNamed(name []byte) fieldName {
@@ -230,6 +282,9 @@ func (b *batch) interpret(e *entry, name fieldName, from int) (err error) {
 		zigzag, _ := uvarint(value, 1)
 		number, isInteger = int64(zigzag>>1)^-int64(zigzag&1), true
 	}
+	if name == functionField || name == processField {
+		e.identified = e.identified || !isBlank(value)
+	}
 	switch name {
 	case typeField:
 		var known bool
@@ -274,7 +329,12 @@ func (b *batch) interpret(e *entry, name fieldName, from int) (err error) {
 	return nil
 }
 
-// inexactTime is a :time that is a fraction or a date. Its unit is unknown, so it only
+// isBlank reports whether an encoded value is nil or the empty string.
+func isBlank(value []byte) bool {
+	return kind(value[0]) == null || kind(value[0]) == text && value[1] == 0
+}
+
+// inexactTime is a :time that is a fraction or a date. Unless rebase finds its unit, it only
 // shows whether the lines are in order.
 func inexactTime(word string) stamp {
 	number, err := strconv.ParseFloat(strings.TrimSuffix(word, "M"), 64)
