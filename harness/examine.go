@@ -194,7 +194,7 @@ func (e *examiner) examine(ctx context.Context, workloads []Sampler) error {
 			e.use(workload)
 			e.readBack(ctx, look, restarted)
 			look.Result = workload.Check(ctx, &history.Run{
-				Manifest: history.Manifest{Claim: e.claim.For(workload.Name()), Nodes: e.cluster.Nodes(), Workload: workload.Name()},
+				Manifest: history.Manifest{Claim: claimFor(e.claim, workload), Nodes: e.cluster.Nodes(), Workload: workload.Name()},
 				History:  history.History{Operations: e.values.toCheck(look)},
 			}, checker.Options{})
 		}

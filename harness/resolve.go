@@ -104,19 +104,27 @@ func (t *resolver) resolveClaim() error {
 	if err := claims.Validate(t.Target.Claim, t.Workload.Name()); err != nil {
 		return fmt.Errorf("trial: invalid claim for %s: %w", t.Target, err)
 	}
-	t.Target.Claim = t.Target.Claim.For(t.Workload.Name())
+	t.Target.Claim = claimFor(t.Target.Claim, t.Workload)
 	t.policy = policy.Of(t.Target.Claim)
 	if t.Target.LeaderOnly && t.policy.Available() == history.OnEveryNode {
 		return fmt.Errorf("trial: %s claims that every node answers, but also that only the leader does; remove one of the two", t.Target)
 	}
-	var own []anomaly.Name
-	if workload, ok := t.Workload.(OwnAnomalies); ok {
-		own = workload.Anomalies()
-	}
-	if err := policy.Validate(t.Target.Claim, t.Target.String(), own); err != nil {
+	if err := policy.Validate(t.Target.Claim, t.Target.String(), ownAnomalies(t.Workload)); err != nil {
 		return fmt.Errorf("trial: %w", err)
 	}
 	return t.validateOneLeader()
+}
+
+// claimFor returns the part of a claim that applies to a workload, in its usual spelling.
+func claimFor(claim history.Claim, workload Workload) history.Claim {
+	return policy.Respell(claim.For(workload.Name()), ownAnomalies(workload))
+}
+
+func ownAnomalies(workload Workload) []anomaly.Name {
+	if own, ok := workload.(OwnAnomalies); ok {
+		return own.Anomalies()
+	}
+	return nil
 }
 
 func (t *resolver) validateFailFast() error {

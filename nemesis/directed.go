@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 const (
@@ -78,8 +77,12 @@ type round struct {
 }
 
 // Inject implements drivers.Faults.
-func (o *orders) Inject(words string) error {
-	for _, word := range faulttext.Split(words) {
+func (o *orders) Inject(list string) error {
+	words, err := wordsOf(list, o.known)
+	if err != nil {
+		return err
+	}
+	for _, word := range words {
 		p, err := parseWord(word, o.known)
 		if err == nil {
 			err = o.order(p)

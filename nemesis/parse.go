@@ -19,7 +19,7 @@ import (
 )
 
 // Parse returns the schedule that text describes: words of List, joined by
-// commas, where the user's own families have theirs. The interval is a Schedule's.
+// commas, where the user's own families have theirs. Keywords may be in any letter case. The interval is a Schedule's.
 func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis, error) {
 	if interval < 0 {
 		return nil, fmt.Errorf("the fault interval must be positive, got %v", interval)
@@ -32,7 +32,10 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 		return directed{known}, nil
 	}
 	s := Schedule{Interval: interval}
-	words := faulttext.Split(text)
+	words, err := wordsOf(text, known)
+	if err != nil {
+		return nil, err
+	}
 	for _, word := range words {
 		switch word {
 		case faulttext.None:
@@ -71,6 +74,15 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 		return nil, err
 	}
 	return s, nil
+}
+
+// wordsOf returns the words of a list in their usual spelling.
+func wordsOf(list string, known []*Family) ([]string, error) {
+	if len(list) > faulttext.MaxList {
+		return nil, fmt.Errorf("the list of faults is longer than %d KiB; shorten it", faulttext.MaxList>>10)
+	}
+	syntax := syntaxOf(known)
+	return xslices.Map(faulttext.Split(list), func(word string) string { return faulttext.Respell(word, syntax) }), nil
 }
 
 // addWord adds a limit, a fault, an episode, or the timing of the cases. A custom family may have the name of the last two.
@@ -116,6 +128,7 @@ func (f *Family) syntax() faulttext.Family {
 	return faulttext.Family{
 		Name: f.Name, Modes: f.modeNames(),
 		Process: f.ByProcess, Files: row.Takes(family.Files), Rooms: row.Takes(family.Rooms),
+		Custom: !slices.Contains(builtin, f),
 	}
 }
 
@@ -137,7 +150,8 @@ func (f *Family) modeNames() []string {
 
 // parseWord reads a fault, and checks that its parts suit its family and each other.
 func parseWord(text string, known []*Family) (pick, error) {
-	word, err := faulttext.ParseFault(text, syntaxOf(known))
+	syntax := syntaxOf(known)
+	word, err := faulttext.ParseFault(faulttext.Respell(text, syntax), syntax)
 	if err != nil {
 		return pick{}, err
 	}

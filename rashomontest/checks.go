@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -83,5 +84,5 @@ func (s System) claim() (history.Claim, error) {
 		return history.Claim{}, err
 	}
 	claim := history.Claim{Guarantees: s.Guarantees, Allow: allow, Forbid: forbid, Available: history.Availability(s.Available), Known: s.Known, Workloads: s.Claims}
-	return claim, claims.Validate(claim)
+	return policy.Respell(claim, nil), claims.Validate(claim)
 }

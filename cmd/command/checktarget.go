@@ -102,7 +102,7 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 		return trialError(err)
 	}
 	out := command.OutOrStdout()
-	p := page{Examination: found, out: out, leaderOnly: target.LeaderOnly}
+	p := page{Examination: found, out: out, leaderOnly: target.LeaderOnly, ofFile: target.File != ""}
 	for i := range p.Looks {
 		p.lacks = append(p.lacks, takeLacks(&p.Looks[i])...)
 	}
@@ -142,6 +142,7 @@ type page struct {
 	lacks []string // optional operations of the supported workloads
 
 	leaderOnly bool // the target declares that only the leader serves
+	ofFile     bool // the target is a file, whose client gets a key with every request
 }
 
 // table tells how each operation ended, through each node.
@@ -242,7 +243,7 @@ func (p page) unsupported() (names []string) {
 }
 
 func (p page) problems() (all []string) {
-	all = xslices.FlatMap(xslices.Filter(p.Looks, func(look harness.Look) bool { return look.Lack == nil }), failures)
+	all = xslices.FlatMap(xslices.Filter(p.Looks, func(look harness.Look) bool { return look.Lack == nil }), p.explainedFailures)
 	switch node := p.onlyServer(); {
 	case node == "" || len(all) == 0 || len(p.replicas()) > 0:
 	case p.leaderOnly:
@@ -262,6 +263,20 @@ func (p page) problems() (all []string) {
 	}
 	if p.Linked != nil {
 		all = append(all, fmt.Sprintf("network faults would not affect the nodes: %v", p.Linked))
+	}
+	return all
+}
+
+// explainedFailures adds a likely cause to the failures of a workload whose requests have no key.
+func (p page) explainedFailures(look harness.Look) []string {
+	const advice = "; the key of these requests is empty, because the %s workload has only one object, so give that a name: " +
+		"write %[1]s{{.Key}} in place of {{.Key}}, or add such a prefix in a client program"
+	all := failures(look)
+	hasKeys := slices.ContainsFunc(look.Operations, func(o history.Operation) bool {
+		return o.Key != "" || !o.Input.IsInts() // A structured input has its own keys.
+	})
+	if p.ofFile && len(all) > 0 && !hasKeys {
+		all[0] = reports.Clean(all[0], 350) + fmt.Sprintf(advice, look.Workload)
 	}
 	return all
 }

@@ -21,3 +21,16 @@ func TestAdviceWhenOneNodeTakesUpdates(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceOnAnEmptyKey(t *testing.T) {
+	for key, explained := range map[string]bool{"": true, "k1": false} {
+		look := harness.Look{Workload: "counter", Restart: 2, Operations: []history.Operation{
+			{Kind: history.Increment, Key: key, Input: history.Ints(1), Node: "n1", Outcome: history.Fail, Error: "HTTP status 404"},
+			{Kind: history.Read, Key: key, Node: "n1", Outcome: history.OK},
+		}}
+		advice := page{Examination: harness.Examination{Looks: []harness.Look{look}}, ofFile: true}.problems()[0]
+		if strings.Contains(advice, "counter{{.Key}}") != explained {
+			t.Errorf("key %q: got %s", key, advice)
+		}
+	}
+}

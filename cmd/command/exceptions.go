@@ -6,6 +6,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // exceptionFlags change a claim for single anomalies.
@@ -41,7 +42,7 @@ func (c *claimFlags) given() bool { return c.guarantees != nil || c.exceptionFla
 
 func (c *claimFlags) apply(claim history.Claim) history.Claim {
 	if c.guarantees != nil {
-		claim = history.Claim{CAP: claim.CAP, Guarantees: c.guarantees}
+		claim = policy.Respell(history.Claim{CAP: claim.CAP, Guarantees: c.guarantees}, nil)
 	}
 	return catalog.WithExceptions(claim, c.allow, c.forbid)
 }

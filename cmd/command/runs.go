@@ -12,7 +12,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/prometheus/common/model"
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -20,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -39,11 +39,11 @@ func (c Command) runsCommand() *cobra.Command {
 				return err
 			}
 			if since != "" {
-				back, err := model.ParseDuration(since)
-				if err != nil {
+				back, err := timespan.Parse(since)
+				if err != nil || back < 0 {
 					return badFlag("since", since, "must be a duration, such as 30d or 12h")
 				}
-				filter.Since = time.Now().Add(-time.Duration(back))
+				filter.Since = time.Now().Add(-back)
 			}
 			database, err := campaign.Open(dir)
 			if errors.Is(err, fs.ErrNotExist) {

@@ -142,15 +142,22 @@ type Guarantee struct {
 // "converges", "converges within 2s", "counter bounds", "last writer wins", "last writer wins within 1s",
 // "add wins", "linearizable when healthy", "loses at most 3s", "unavailable for at most 10s", "one leader",
 // "one leader within 5s", "at least once", "exactly once", either of those "within 1m", "lock lease of 2s", or a level of
-// Isolation. A name without a bound may also be spelled as in Elle, such as "snapshot-isolation" or ":PL-2".
+// Isolation. A name without a bound may also be spelled as in Elle, such as "snapshot-isolation" or ":PL-2". Letter case
+// does not matter, and a duration may have a space, as in "5 s".
 func ParseGuarantee(text string) (Guarantee, error) {
 	g, err := guarantee.Parse(text)
 	return Guarantee{Name: g.Name, Time: g.Time, Versions: g.Versions}, err
 }
 
+// maxClaimEntries bounds each list of a claim. Every guarantee is checked by itself.
+const maxClaimEntries = 200
+
 // Validate returns an error if a guarantee is none. The names of anomalies are
 // anomaly.All.
 func (c Claim) Validate() error {
+	if max(len(c.Guarantees), len(c.Expect), len(c.Allow), len(c.Forbid)) > maxClaimEntries {
+		return fmt.Errorf("a list of the claim has more than %d entries; remove the repeated ones", maxClaimEntries)
+	}
 	for _, text := range c.Guarantees {
 		if _, err := ParseGuarantee(text); err != nil {
 			return err

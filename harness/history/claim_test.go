@@ -13,6 +13,8 @@ func TestParseGuarantee(t *testing.T) {
 	for text, want := range map[string]Guarantee{
 		"linearizable":                {Name: Linearizable},
 		"sequential":                  {Name: Sequential},
+		"Sequential":                  {Name: Sequential},
+		"Converges Within 5 s":        {Name: Converges, Time: 5 * time.Second},
 		"linearizable writes":         {Name: LinearizableWrites},
 		"monotonic reads":             {Name: MonotonicReads},
 		"read your writes":            {Name: ReadYourWrites},
@@ -30,7 +32,7 @@ func TestParseGuarantee(t *testing.T) {
 		}
 	}
 	for _, text := range []string{
-		"", "monotonic", "Sequential", "stale by at most a time", "stale by at most some versions",
+		"", "monotonic", "Sequentially", "stale by at most a time", "stale by at most some versions",
 		"converges within", "converges within 0s", "converges within x", "stale by at most", "stale by at most ", "stale by at most 0s", "stale by at most -1s", "stale by at most 5",
 		"stale by at most 0 versions", "stale by at most 16 versions", "stale by at most x versions", "stale by at most versions",
 	} {

@@ -1,6 +1,11 @@
 package history
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rashomon-io/rashomon/internal/base/keyword"
+)
 
 // An Availability names the faults under which a system promises to keep serving.
 // The zero value promises nothing.
@@ -19,8 +24,9 @@ const (
 )
 
 func (a Availability) validate() error {
-	if a != "" && a != WithMajority && a != WithPartialPartitions && a != OnEveryNode {
-		return fmt.Errorf("unknown availability %q (want %q, %q or %q)", a, WithMajority, WithPartialPartitions, OnEveryNode)
+	known := []Availability{"", WithMajority, WithPartialPartitions, OnEveryNode}
+	if !slices.Contains(known, keyword.Usual(a, known...)) {
+		return fmt.Errorf("unknown availability %.40q (want %q, %q or %q)", a, WithMajority, WithPartialPartitions, OnEveryNode)
 	}
 	return nil
 }

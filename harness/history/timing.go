@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // Events that describe the timing of a run.
@@ -100,7 +102,7 @@ func (w Wait) String() string {
 // maxWait is the longest wait that ParseWaits accepts.
 const maxWait = 24 * time.Hour
 
-var waitSyntax = regexp.MustCompile(`^(?:(inject|heal)([1-9][0-9]{0,8})|reads)=(.+)$`)
+var waitSyntax = regexp.MustCompile(`(?i)^(?:(inject|heal)([1-9][0-9]{0,8})|reads)=(.+)$`)
 
 // ParseWaits parses a comma-separated list such as "heal1=17.2s,inject2=800ms".
 func ParseWaits(text string) ([]Wait, error) {
@@ -111,11 +113,11 @@ func ParseWaits(text string) ([]Wait, error) {
 			return nil, fmt.Errorf("%q is not a wait (want a step and a duration, such as heal1=17.2s or inject2=800ms)", word)
 		}
 		fault, _ := strconv.Atoi(parts[2]) // the pattern admits only small numbers, and none for the reads
-		length, err := time.ParseDuration(parts[3])
+		length, err := timespan.Parse(parts[3])
 		if err != nil || length <= 0 || length > maxWait {
 			return nil, fmt.Errorf("%q: want a positive duration of at most %v", word, maxWait)
 		}
-		wait := Wait{Fault: fault, Heal: parts[1] == string(Heal), Length: length}
+		wait := Wait{Fault: fault, Heal: strings.EqualFold(parts[1], string(Heal)), Length: length}
 		if slices.ContainsFunc(waits, func(w Wait) bool { return w.Fault == wait.Fault && w.Heal == wait.Heal }) {
 			return nil, fmt.Errorf("%s is listed twice", strings.TrimSuffix(parts[0], "="+parts[3]))
 		}

@@ -206,7 +206,7 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	if err := claims.Validate(trial.Target.Claim, append(custom, trial.Workload.Name())...); err != nil {
 		return trial, fmt.Errorf("invalid claim for %s: %w", trial.Target, err)
 	}
-	if trial.Target.Claim, err = t.applyExceptions(trial.Target.Claim.For(trial.Workload.Name()), trial.Workload); err != nil {
+	if trial.Target.Claim, err = t.applyExceptions(catalog.ClaimFor(trial.Target.Claim, trial.Workload), trial.Workload); err != nil {
 		return trial, err
 	}
 	trial.Options.Engine = cmp.Or(t.Engine, trial.Options.Engine)

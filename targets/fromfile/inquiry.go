@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/keyword"
 )
 
 // An inquiry is a step, or a word for what a client is asked. At most one of them is set.
@@ -23,7 +24,9 @@ type inquiry struct {
 // UnmarshalYAML implements yaml.NodeUnmarshaler.
 func (i *inquiry) UnmarshalYAML(node ast.Node) error {
 	if _, scalar := node.(ast.ScalarNode); scalar {
-		return yaml.NodeToValue(node, &i.word)
+		err := yaml.NodeToValue(node, &i.word)
+		i.word = keyword.Usual(i.word, history.Read, history.Write, byClient)
+		return err
 	}
 	i.step = new(step)
 	return yaml.NodeToValue(node, i.step, yaml.Strict())

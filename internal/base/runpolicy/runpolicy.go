@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/internal/base/keyword"
 )
 
 // MaxGracePeriod limits the time that a node may take to stop.
@@ -22,19 +24,23 @@ type Restart struct {
 	OnSuccess bool // whether exit status 0 is followed by one too
 }
 
-// ParseRestart parses a policy as Docker writes it.
+// ParseRestart parses a policy as Docker writes it, in any letter case.
 func ParseRestart(text string) (Restart, error) {
-	switch text {
+	name, count, limited := strings.Cut(text, ":")
+	name = keyword.Usual(name, "no", "always", "unless-stopped", "on-failure")
+	if limit, err := strconv.Atoi(strings.TrimSpace(count)); name == "on-failure" && err == nil && limit > 0 {
+		return Restart{Limit: limit}, nil
+	}
+	if limited {
+		name = text
+	}
+	switch name {
 	case "", "no":
 		return Restart{}, nil
 	case "always", "unless-stopped":
 		return Restart{math.MaxInt, true}, nil
 	case "on-failure":
 		return Restart{Limit: math.MaxInt}, nil
-	}
-	count, limited := strings.CutPrefix(text, "on-failure:")
-	if limit, err := strconv.Atoi(count); limited && err == nil && limit > 0 {
-		return Restart{Limit: limit}, nil
 	}
 	return Restart{}, fmt.Errorf("invalid restart policy %q (want no, on-failure, on-failure:N or always)", text)
 }

@@ -4,25 +4,96 @@ package timespan
 import (
 	"fmt"
 	"math"
-	"regexp"
+	"strings"
 	"time"
+	"unicode"
 )
 
-// withDays captures a leading number of days, and the smaller units after it.
-var withDays = regexp.MustCompile(`^([0-9.]+)d([0-9.].*)?$`)
+const day = 24 * time.Hour
 
-// Parse is like [time.ParseDuration], but the text may begin with days of 24 hours, as in 10d or 1d12h.
+// longUnits are those that package time lacks.
+var longUnits = map[string]time.Duration{"d": day, "w": 7 * day, "y": 365 * day}
+
+// symbols has the symbol of each unit that is written as a word, in the singular.
+var symbols = map[string]string{
+	"nanosecond": "ns", "microsecond": "us", "millisecond": "ms", "msec": "ms", "second": "s", "sec": "s",
+	"minute": "m", "min": "m", "hour": "h", "hr": "h", "day": "d", "week": "w", "year": "y",
+}
+
+// Parse is like [time.ParseDuration], with these additions. The text may begin with years, weeks and days of 24 hours, as
+// in 1d12h. Units may be in any letter case. Spaces may stand around them, as in "1 m 30 s", and after a space a unit
+// may be a word, as in "5 seconds".
 func Parse(text string) (time.Duration, error) {
-	parts := withDays.FindStringSubmatch(text)
-	if parts == nil {
-		return time.ParseDuration(text)
+	if length, err := time.ParseDuration(text); err == nil {
+		return length, nil
 	}
-	hours, daysErr := time.ParseDuration(parts[1] + "h")
-	rest, restErr := time.ParseDuration("0s" + parts[2])
-	if daysErr != nil || restErr != nil || hours > (math.MaxInt64-rest)/24 {
-		return 0, fmt.Errorf("invalid duration %q", text)
+	rest, negative := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), "-")
+	if !negative {
+		rest = strings.TrimPrefix(rest, "+")
 	}
-	return 24*hours + rest, nil
+	total, ok := sum(rest)
+	if !ok {
+		return 0, fmt.Errorf("invalid duration %.40q", text)
+	}
+	if negative {
+		return -total, nil
+	}
+	return total, nil
+}
+
+// sum adds up the terms of a duration without a sign.
+func sum(text string) (total time.Duration, ok bool) {
+	previous := time.Duration(math.MaxInt64) // unit
+	for rest := text; rest != "" && text != "0"; {
+		var number, unit string
+		number, unit, rest = cutTerm(rest)
+		hours, long := time.Duration(1), longUnits[unit]
+		if long >= previous {
+			return 0, false
+		}
+		previous = max(long, time.Hour)
+		if long > 0 {
+			hours, unit = long/time.Hour, "h"
+		}
+		length, err := time.ParseDuration(number + unit)
+		if unit == "" || err != nil || length > (math.MaxInt64-total)/hours {
+			return 0, false
+		}
+		total += hours * length
+	}
+	return total, text != ""
+}
+
+// cutTerm splits off a number and the symbol of its unit. Either is empty if it is missing.
+func cutTerm(text string) (number, unit, rest string) {
+	rest = strings.TrimLeft(text, "0123456789.")
+	number = text[:len(text)-len(rest)]
+	text = strings.TrimSpace(rest)
+	spaced := len(text) < len(rest)
+	rest = strings.TrimLeftFunc(text, unicode.IsLetter)
+	unit = text[:len(text)-len(rest)]
+	if symbol, isWord := symbols[strings.TrimSuffix(unit, "s")]; isWord && spaced {
+		unit = symbol
+	}
+	return number, unit, strings.TrimSpace(rest)
+}
+
+// Usual returns a duration as every release reads it, as "5s" for "5 S". It returns any other text unchanged.
+func Usual(text string) string {
+	length, err := Parse(text)
+	if _, unusual := time.ParseDuration(text); err != nil || unusual == nil {
+		return text
+	}
+	var terms strings.Builder
+	for rest := strings.ToLower(strings.TrimSpace(text)); rest != ""; {
+		number, unit, after := cutTerm(rest)
+		if number == "" || longUnits[unit] > day { // a sign, weeks or years
+			return length.String()
+		}
+		terms.WriteString(number + unit)
+		rest = after
+	}
+	return terms.String()
 }
 
 // A Flag is a duration as the value of a flag, for the packages flag and pflag.

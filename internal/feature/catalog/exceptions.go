@@ -9,31 +9,37 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
-
-var plain = strings.NewReplacer("single-item", "single", "nonadjacent-item", "nonadjacent", "-", " ", "_", " ", ":", "")
 
 // ResolveAnomalies returns the names in each anomaly's own spelling. It also accepts Elle's, such as
 // :lost-update, and the custom anomalies of the workloads.
 func ResolveAnomalies(names []string, workloads ...harness.Workload) ([]string, error) {
-	known := slices.Clone(anomaly.All)
-	for _, workload := range workloads {
-		if own, ok := workload.(harness.OwnAnomalies); ok {
-			known = append(known, own.Anomalies()...)
-		}
-	}
-	available := xslices.Map(known, func(name anomaly.Name) string { return string(name) })
+	known := slices.Concat(anomaly.All, ownAnomalies(workloads...))
 	var resolved []string
-	for _, name := range names {
-		i := slices.IndexFunc(available, func(other string) bool {
-			return plain.Replace(strings.ToLower(other)) == plain.Replace(strings.ToLower(strings.TrimSpace(name)))
-		})
-		if i < 0 {
-			return nil, fmt.Errorf("unknown anomaly %q (available: %s)", name, strings.Join(available, ", "))
+	for _, text := range names {
+		name, found := policy.FindAnomaly(text, known)
+		if !found {
+			available := xslices.Map(known, func(name anomaly.Name) string { return string(name) })
+			return nil, fmt.Errorf("unknown anomaly %.80q (available: %s)", text, strings.Join(available, ", "))
 		}
-		resolved = append(resolved, available[i])
+		resolved = append(resolved, string(name))
 	}
 	return resolved, nil
+}
+
+func ownAnomalies(workloads ...harness.Workload) (names []anomaly.Name) {
+	for _, workload := range workloads {
+		if own, ok := workload.(harness.OwnAnomalies); ok {
+			names = append(names, own.Anomalies()...)
+		}
+	}
+	return names
+}
+
+// ClaimFor returns the part of a claim that applies to a workload, in its usual spelling.
+func ClaimFor(claim history.Claim, workload harness.Workload) history.Claim {
+	return policy.Respell(claim.For(workload.Name()), ownAnomalies(workload))
 }
 
 // WithExceptions returns the claim with the resolved names added. They override the claim's own exceptions

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
@@ -41,7 +42,7 @@ func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok
 	if request.Seed == 0 && request.Replay == "" {
 		return trial, 0, false, fmt.Errorf(`invalid %s: it needs a "seed" or a "replay"`, failedrun.TrialVariable)
 	}
-	shrink, err = time.ParseDuration(cmp.Or(request.Shrink, "0"))
+	shrink, err = timespan.Parse(cmp.Or(request.Shrink, "0"))
 	if err != nil || shrink < 0 {
 		return trial, 0, false, fmt.Errorf(`invalid %s: "shrink" must be a duration such as "1m", not %q`, failedrun.TrialVariable, request.Shrink)
 	}

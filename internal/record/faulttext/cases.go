@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // CasesWord begins the word that has the timing of a comparison's cases.
@@ -77,7 +79,7 @@ func ParseCases(word string) (Timing, error) {
 			}
 			t.Count = count
 		case lengths[key] != nil:
-			length, err := time.ParseDuration(value)
+			length, err := timespan.Parse(value)
 			if err != nil || length <= 0 || length > MaxDuration {
 				return t, fmt.Errorf("%q: %s= needs a positive duration of at most %v", word, key, MaxDuration)
 			}

@@ -53,7 +53,7 @@ func withProcess(word, process string) string {
 // begins with rooms is a word by itself, if the family takes those.
 func Prefixed(f Family, variant string) string {
 	switch {
-	case f.Rooms && strings.HasPrefix(variant, RoomsWord+":"):
+	case f.Rooms && strings.HasPrefix(strings.ToLower(variant), RoomsWord+":"):
 		return variant
 	case strings.HasPrefix(variant, "@"):
 		return f.Name + variant

@@ -26,27 +26,35 @@ const (
 // Keywords are the words that have no parts.
 var Keywords = []string{None, All, Overlap, Liveness}
 
-var endsWithNode = regexp.MustCompile(`^[^@]*([:/,]|:to=|:clients-)n[0-9]+$`)
+// MaxList is the largest length of a list, in bytes.
+const MaxList = 32 << 10
+
+var endsWithNode = regexp.MustCompile(`^[^@]*([:/,]|(?i::to=|:clients-))n[0-9]+$`)
 
 // Split returns the words of a list. A comma in quotes separates none, nor does one between nodes.
 func Split(list string) (words []string) {
+	var parts []string // of the current word
+	var inQuotes, afterNode bool
 	for part := range strings.SplitSeq(list, ",") {
-		last := len(words) - 1
-		if last >= 0 && endsInQuotes(words[last]) {
-			words[last] += "," + part
+		if inQuotes {
+			parts, inQuotes = append(parts, part), !endsInQuotes(part)
 			continue
 		}
 		part = strings.TrimLeft(part, " ")
-		if !endsInQuotes(part) {
+		if inQuotes = endsInQuotes(part); !inQuotes {
 			part = strings.TrimSpace(part)
 		}
-		if last >= 0 && endsWithNode.MatchString(words[last]) && beginsWithNode.MatchString(part) {
-			words[last] += "," + part
-		} else {
-			words = append(words, part)
+		continues := afterNode && beginsWithNode.MatchString(part)
+		if !continues && parts != nil {
+			words, parts = append(words, strings.Join(parts, ",")), nil
 		}
+		parts = append(parts, part)
+		if continues {
+			part = "," + part
+		}
+		afterNode = !inQuotes && endsWithNode.MatchString(part)
 	}
-	return words
+	return append(words, strings.Join(parts, ","))
 }
 
 func endsInQuotes(text string) bool { return strings.Count(text, `"`)%2 == 1 }

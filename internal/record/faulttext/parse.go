@@ -15,6 +15,8 @@ type Family struct {
 	Modes []string
 	// These say whether it takes @PROCESS, a part of a path in place of a mode, and the form rooms:n1,n2/n3.
 	Process, Files, Rooms bool
+	// Custom means that the name is a user's, and no keyword.
+	Custom bool
 }
 
 // A Word is a fault as it was written.
@@ -69,7 +71,7 @@ func (w *Word) parsePlain(known []Family) (err error) {
 	name, _, _ := strings.Cut(head, ":")
 	i := slices.IndexFunc(known, func(f Family) bool { return f.Name == name || f.Rooms && name == RoomsWord })
 	if i < 0 {
-		return fmt.Errorf("unknown fault %q; use a comma-separated list of: %s", w.Plain, vocabulary(known))
+		return fmt.Errorf("unknown fault %.200q; use a comma-separated list of: %s", w.Plain, vocabulary(known))
 	}
 	f := known[i]
 	if hasProcess && (!f.Process || !IsProcess(process)) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -29,7 +30,7 @@ const (
 )
 
 // A counted repetition of the Unicode classes would cost every process 21 ms to compile.
-var pointSyntax = regexp.MustCompile(`^(before|after):(?:(sync|change)|([\pL\pN_.~+/-]+):([1-9][0-9]{0,6}))(?:#([1-9][0-9]{0,6}))?$`)
+var pointSyntax = regexp.MustCompile(`^((?i)before|after):(?:((?i)sync|change)|([\pL\pN_.~+/-]+):([1-9][0-9]{0,6}))(?:#([1-9][0-9]{0,6}))?$`)
 
 // ParsePoint is the inverse of [Point.String].
 func ParsePoint(text string) (Point, error) {
@@ -40,7 +41,8 @@ func ParsePoint(text string) (Point, error) {
 	}
 	line, _ := strconv.Atoi(parts[4])  // the syntax bounds it
 	visit, _ := strconv.Atoi(parts[5]) // 0 if there is none
-	return Point{File: parts[3], Line: line, Any: Calls(parts[2]), After: parts[1] == "after", Visit: max(visit, 1)}, nil
+	calls, after := Calls(strings.ToLower(parts[2])), strings.EqualFold(parts[1], "after")
+	return Point{File: parts[3], Line: line, Any: calls, After: after, Visit: max(visit, 1)}, nil
 }
 
 // Side returns "before" or "after".

@@ -67,8 +67,8 @@ func SiteTrigger(node, site string) (Trigger, error) {
 
 // These capture the fault, the node, and the site or the pattern.
 var (
-	atSite = regexp.MustCompile(`(?s)^([^@]*)@(?:([^@:]*):)?((?:before|after):.*)$`)
-	atLine = regexp.MustCompile(`(?s)^([^@]*(?:@[^@:]*)?)@(?:([^@:]*):)?log:(.*)$`)
+	atSite = regexp.MustCompile(`(?s)^([^@]*)@(?:([^@:]*):)?((?i:before|after):.*)$`)
+	atLine = regexp.MustCompile(`(?s)^([^@]*(?:@[^@:]*)?)@(?:([^@:]*):)?(?i:log):(.*)$`)
 )
 
 // cutTrigger removes the trigger from a word, if it has one. The quotes around a pattern are optional.

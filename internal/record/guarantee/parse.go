@@ -46,25 +46,42 @@ var levelAliases = map[string]string{
 	"pl ss":               "strict serializable",
 }
 
-var separators = strings.NewReplacer("-", " ", "_", " ")
+// maxText bounds the length of a guarantee, in bytes.
+const maxText = 200
 
-// respell returns the form that text names in another spelling, or else text.
-func respell(text string) string {
-	plain := separators.Replace(strings.TrimPrefix(text, ":"))
-	if plain != text && slices.Contains(Forms(), plain) {
-		return plain
-	}
-	return cmp.Or(levelAliases[strings.ToLower(plain)], text)
+// Parse parses one guarantee of a claim, in any letter case. With an error, it returns a guarantee that has only its Text.
+func Parse(text string) (Guarantee, error) {
+	g, _, err := parse(text)
+	return g, err
 }
 
-// Parse parses one guarantee of a claim. With an error, it returns a guarantee that has only its Text.
-func Parse(text string) (Guarantee, error) {
-	g, plain := Guarantee{Text: text}, respell(text)
+// Usual returns a guarantee as every release reads it, as "exactly once within 5s" for "Exactly Once within 5 s". It
+// returns Elle's spellings, and a text that is no guarantee, unchanged.
+func Usual(text string) string {
+	_, usual, err := parse(text)
+	asInElle := separators.Replace(strings.TrimPrefix(text, ":"))
+	if err != nil || slices.Contains(Forms(), asInElle) || levelAliases[strings.ToLower(asInElle)] != "" {
+		return text
+	}
+	return usual
+}
+
+var separators = strings.NewReplacer("-", " ", "_", " ")
+
+func parse(text string) (g Guarantee, usual string, _ error) {
+	g.Text = text
+	if len(text) > maxText {
+		return g, "", fmt.Errorf("invalid guarantee %.40q…: it is longer than %d bytes; give each guarantee by itself", text, maxText)
+	}
+	written := strings.Join(strings.Fields(strings.ToLower(text)), " ")
+	written = strings.TrimPrefix(written, ":")
+	plain := separators.Replace(written) // which has the same length
+	name := cmp.Or(levelAliases[plain], plain)
 	var examples []string // of the rows whose prefix fits
 	for _, r := range all() {
-		if r.Bare && plain == r.Name {
+		if r.Bare && name == r.Name {
 			g.Rules = r
-			return g, nil
+			return g, r.Name, nil
 		}
 		bound, fits := strings.CutPrefix(plain, r.Prefix)
 		if r.Bound == NoBound || !fits {
@@ -72,25 +89,25 @@ func Parse(text string) (Guarantee, error) {
 		}
 		example := strconv.Quote(r.Prefix + r.Example)
 		examples = append(examples, example)
-		number, counted := strings.CutSuffix(strings.TrimSuffix(bound, "s"), " version")
-		if limit, err := timespan.Parse(bound); r.Bound == Duration && err == nil && limit > 0 {
+		length := written[len(r.Prefix):] // A hyphen in it is a sign.
+		if limit, err := timespan.Parse(length); r.Bound == Duration && err == nil && limit > 0 {
 			g.Rules, g.Time = r, limit
-			return g, nil
+			return g, r.Prefix + timespan.Usual(length), nil
 		}
-		if r.Bound == Versions && counted {
+		if number, counted := strings.CutSuffix(strings.TrimSuffix(bound, "s"), " version"); r.Bound == Versions && counted {
 			n, err := strconv.Atoi(number)
 			if err != nil || n < 1 || n > MaxVersions {
-				return g, fmt.Errorf("invalid guarantee %q: want 1 to %d versions, as in %s", plain, MaxVersions, example)
+				return g, "", fmt.Errorf("invalid guarantee %q: want 1 to %d versions, as in %s", text, MaxVersions, example)
 			}
 			g.Rules, g.Versions = r, n
-			return g, nil
+			return g, plain, nil
 		}
 	}
 	switch len(examples) {
 	case 0:
-		return g, fmt.Errorf("unknown guarantee %q (available: %s)", plain, strings.Join(Forms(), ", "))
+		return g, "", fmt.Errorf("unknown guarantee %q (available: %s)", text, strings.Join(Forms(), ", "))
 	case 1:
-		return g, fmt.Errorf("invalid guarantee %q: want a positive duration, as in %s", plain, examples[0])
+		return g, "", fmt.Errorf("invalid guarantee %q: want a positive duration, as in %s", text, examples[0])
 	}
-	return g, fmt.Errorf("invalid guarantee %q: want a positive duration or number of versions, as in %s", plain, strings.Join(examples, " or "))
+	return g, "", fmt.Errorf("invalid guarantee %q: want a positive duration or number of versions, as in %s", text, strings.Join(examples, " or "))
 }

@@ -30,10 +30,10 @@ type Policy struct {
 // Of compiles the claim of one workload. An invalid guarantee has only its text, and an invalid known finding is
 // left out. [Validate] reports both.
 func Of(claim history.Claim) Policy {
-	names := func(texts []string) []anomaly.Name {
-		return xslices.Map(texts, func(text string) anomaly.Name { return anomaly.Name(text) })
+	p := Policy{
+		expect: anomaliesOf(claim.Expect), allow: anomaliesOf(claim.Allow), forbid: anomaliesOf(claim.Forbid),
+		available: usualAvailability(claim.Available), posix: claim.POSIX,
 	}
-	p := Policy{expect: names(claim.Expect), allow: names(claim.Allow), forbid: names(claim.Forbid), available: claim.Available, posix: claim.POSIX}
 	for _, text := range claim.Guarantees {
 		g, _ := guarantee.Parse(text)
 		p.guarantees = append(p.guarantees, g)
@@ -194,8 +194,8 @@ func Validate(claim history.Claim, system string, own []anomaly.Name) error {
 	}
 	for _, name := range slices.Concat(claim.Expect, claim.Allow, claim.Forbid) {
 		if !slices.Contains(anomalies, anomaly.Name(name)) {
-			return fmt.Errorf("the claim of %s expects the unknown anomaly %q (available: %q)", system, name, anomalies)
+			return fmt.Errorf("the claim of %s expects the unknown anomaly %.80q (available: %q)", system, name, anomalies)
 		}
 	}
-	return nil
+	return claim.Validate() // Two spellings may have become one.
 }

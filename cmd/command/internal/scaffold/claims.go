@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/keyword"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -34,7 +35,7 @@ func ClaimNames() []string {
 
 // ParseClaim returns the claim with a name, in which spaces may replace the hyphens.
 func ParseClaim(name string) (Claim, bool) {
-	i := slices.Index(ClaimNames(), strings.ReplaceAll(name, " ", "-"))
+	i := slices.Index(ClaimNames(), keyword.Usual(name, ClaimNames()...))
 	return Claim(i), i >= 0
 }
 
