@@ -19,7 +19,9 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
 
+	"github.com/rashomon-io/rashomon/internal/base/lazy"
 	"github.com/rashomon-io/rashomon/internal/base/sparse"
 )
 
@@ -77,9 +79,30 @@ func Open(address string, keys *credentials.Credentials) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	client, err := minio.New(server.Host, &minio.Options{Creds: keys, Secure: server.Scheme == "https", Region: cmp.Or(os.Getenv("AWS_REGION"), "us-east-1")})
+	client, err := minio.New(server.Host, &minio.Options{Creds: keys, Secure: server.Scheme == "https", Region: regionOf(server)})
 	return &Bucket{client, name, prefix}, err
 }
+
+var awsRegion = lazy.Regexp(`^[a-z]+(-[a-z]+)+-[0-9]+$`)
+
+// regionOf prefers the region that an AWS host names, because the client would replace the host by that of any other.
+func regionOf(server *url.URL) string {
+	if named := s3utils.GetRegionFromURL(url.URL{Host: strings.ToLower(server.Hostname())}); awsRegion().MatchString(named) {
+		return named
+	}
+	return cmp.Or(os.Getenv("AWS_REGION"), "us-east-1")
+}
+
+// A missingError says that the server has no bucket of that name.
+type missingError string
+
+func (missingError) Is(target error) bool { return target == fs.ErrNotExist }
+
+func (name missingError) Error() string {
+	return fmt.Sprintf("the bucket %s does not exist; create it, or correct its address", string(name))
+}
+
+func isMissingBucket(err error) bool { return minio.ToErrorResponse(err).Code == "NoSuchBucket" }
 
 func (b *Bucket) key(name string) string { return path.Join(b.prefix, name+suffix) }
 
@@ -102,12 +125,15 @@ func pack(to io.Writer, dir string) error {
 }
 
 // Get makes dir, which must be empty or not be there, the directory of that name, whole or not at all.
-// It reports whether there was one.
+// It reports whether there was one. If the bucket itself is missing, the error is fs.ErrNotExist.
 func (b *Bucket) Get(ctx context.Context, name, dir string) (found bool, err error) {
 	object, err := b.client.GetObject(ctx, b.name, b.key(name), minio.GetObjectOptions{})
 	if err == nil {
 		defer object.Close()
 		err = unpackWhole(object, dir)
+	}
+	if isMissingBucket(err) {
+		return false, missingError(b.name)
 	}
 	if minio.ToErrorResponse(err).StatusCode == http.StatusNotFound {
 		return false, nil
@@ -179,7 +205,7 @@ func write(root *os.Root, name string, mode fs.FileMode, content io.Reader) erro
 	return errors.Join(sparse.Copy(file, content), file.Close())
 }
 
-// Names are those of the directories that are kept.
+// Names are those of the directories that are kept. If the bucket is missing, the error is fs.ErrNotExist.
 func (b *Bucket) Names(ctx context.Context) (names []string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // which ends the listing
@@ -188,6 +214,9 @@ func (b *Bucket) Names(ctx context.Context) (names []string, err error) {
 		prefix += "/"
 	}
 	for object := range b.client.ListObjects(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix}) {
+		if isMissingBucket(object.Err) {
+			return nil, missingError(b.name)
+		}
 		if object.Err != nil {
 			return nil, fmt.Errorf("list bucket %s: %w", b.name, object.Err)
 		}

@@ -63,12 +63,18 @@ func openRemoteShard(o Options) (*remoteShard, error) {
 	return &remoteShard{bucket: store, name: name, dir: filepath.Join(o.Dir, o.ID+"-"+name)}, nil
 }
 
-// download fetches the shard's earlier results, unless there are local ones.
-func (s *remoteShard) download(ctx context.Context) (err error) {
+// download fetches the shard's earlier results, unless there are local ones. It fails if the bucket is missing, because the
+// upload would then lose all that the shard has run.
+func (s *remoteShard) download(ctx context.Context) error {
 	if _, absent := os.Stat(filepath.Join(s.dir, campaign.File)); errors.Is(absent, fs.ErrNotExist) {
-		_, err = s.bucket.Get(ctx, s.name, s.dir)
+		if found, err := s.bucket.Get(ctx, s.name, s.dir); found || err != nil {
+			return err
+		}
 	}
-	return err
+	if _, err := s.bucket.Names(ctx); errors.Is(err, fs.ErrNotExist) { // Other errors may be over by the upload.
+		return err
+	}
+	return nil
 }
 
 // upload stores the shard's directory, even if ctx has ended.
