@@ -11,11 +11,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -234,12 +234,11 @@ func load(ctx context.Context, engine *client.Client, tar io.Reader, d Definitio
 }
 
 // lock holds the machine's one build, for "go test ./..." runs many processes
-// that want the same image. The lock is an address in Linux's abstract socket
-// name space: it vanishes with its process, and leaves no file.
+// that want the same image.
 func lock(ctx context.Context, say func(string)) (io.Closer, error) {
 	for told := false; ; told = true {
-		held, err := net.Listen("unix", "@io.rashomon.images")
-		if !errors.Is(err, syscall.EADDRINUSE) {
+		held, err := tryLock(runtime.GOOS)
+		if held != nil || err != nil {
 			return held, err
 		}
 		if !told {
