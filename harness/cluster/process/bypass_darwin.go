@@ -2,5 +2,7 @@ package process
 
 import "github.com/rashomon-io/rashomon/harness/cluster"
 
-// bypass is known on Linux only.
-func bypass(map[int]cluster.Node) *cluster.Bypass { return nil }
+// bypass asks lsof, which is part of macOS.
+func bypass(groups map[int]cluster.Node) *cluster.Bypass {
+	return bypassByLsof("/usr/sbin/lsof", groups)
+}
