@@ -14,8 +14,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
-	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/world/linked"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // This file translates a System into a description.
@@ -54,7 +55,7 @@ func (s System) describe(model *typedmodel.Workload, hasSteps bool) (description
 	d.Target = s.settingsOfTarget()
 	d.Readiness = s.describeReadiness(model)
 	d.Load = s.load(hasSteps)
-	d.Worlds = description.Worlds{Named: s.World, Defaults: []cluster.World{sim.World(), process.World(), systemtest.Containers()}}
+	d.Worlds = description.Worlds{Named: s.World, Defaults: []cluster.World{sim.World(), process.World(), linked.World(worldrules.Docker)}}
 	err := cmp.Or(s.validateRoles(d), s.useChecks(&d.Target), s.validate(hasSteps), s.useDrivers(&d.Target, hasSteps))
 	if err == nil && s.Compose != nil {
 		err = s.useCompose(&d)

@@ -44,7 +44,8 @@
 //	-rashomon.keep-going      continue a hunt or comparison after the first failure
 //	-rashomon.repeat-every N  run one in N simulated seeds twice, to check determinism (default: 100)
 //	-rashomon.trial ID        run only the trial of a saved failure, whose name ends with the ID
-//	-rashomon.world sim       simulate a Command, an Image or Containers (on linux/amd64)
+//	-rashomon.world NAME      sim, process, or a world that the test imports, such as docker with package containers;
+//	                          on linux/amd64, sim also simulates a Command, an Image or Containers
 //
 // # Reports and saved failures
 //

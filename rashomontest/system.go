@@ -191,6 +191,10 @@ func (s System) target(model *typedmodel.Workload, hasSteps bool) (harness.Targe
 		return harness.Target{}, fmt.Errorf("rashomontest: %w", err)
 	}
 	target := described.Build()
+	if target.World == nil && target.WorldReason != "" {
+		const missing = "rashomontest: this System runs in Docker, because %s; start Docker, and add to the test: import _ %q"
+		return harness.Target{}, fmt.Errorf(missing, target.WorldReason, containersPackage)
+	}
 	if target.World == nil {
 		return harness.Target{}, fmt.Errorf("rashomontest: a System with an Image needs: import _ %q", containersPackage)
 	}

@@ -60,6 +60,37 @@ func TestWorldOfPackageByPlatform(t *testing.T) {
 	}
 }
 
+// On a Mac, local processes cannot have the second port of the guide's first examples.
+func TestPackageWithPortsRunsInDockerOnAMac(t *testing.T) {
+	host := worldrules.Host
+	t.Cleanup(func() { worldrules.Host = host })
+	worldrules.Host = worldrules.Platform{OS: "darwin", Arch: "arm64"}
+	file := filepath.Join(t.TempDir(), "store.yaml")
+	text := "name: store\ngo: example.com/store@v1.0.0\nports: [raft]\nclient:\n  read: {http: 'GET /{{.Key}}'}\n  write: {http: 'PUT /{{.Key}}', body: '{{.Value}}'}\n"
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	catalog := spec.Catalog{World: namedWorld, Target: func(name string) (harness.Target, error) {
+		if name == "system" {
+			return rashomontest.System{Package: "./store", Ports: []string{"raft"}, Dial: dialNothing}.Target()
+		}
+		return fromfile.Target(file)
+	}}
+	for _, name := range []string{"file", "system"} {
+		trial := spec.Trial{Target: name, Workload: "register", Nemesis: "none"}
+		_, hunted, huntErr := hunt.Resolve(t.Context(), trial, catalog)
+		run, runErr := catalog.Resolve(t.Context(), trial)
+		if err := errors.Join(huntErr, runErr); err != nil {
+			t.Fatal(err)
+		}
+		for _, got := range []harness.Trial{hunted, run} {
+			if got.World.Name() != "docker" || !strings.Contains(got.Target.WorldReason, "extra ports") {
+				t.Errorf("%s runs in %s, because %s", name, got.World.Name(), got.Target.WorldReason)
+			}
+		}
+	}
+}
+
 func dialNothing(context.Context, string) (rashomontest.Client, error) {
 	return nil, errors.ErrUnsupported
 }

@@ -43,15 +43,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
-	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/rashomontest"
 )
 
 // The docker world starts the test binary again as its agent. Serving that here saves the test a TestMain.
-func init() {
-	docker.Main()
-	systemtest.Containers = docker.World
-}
+func init() { docker.Main() }
 
 // Nodes returns nodes that are described by the options of testcontainers-go:
 //

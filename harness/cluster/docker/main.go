@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/world/linked"
 )
 
 // serves says that this program calls Main, and so can be what runs in
@@ -22,6 +23,7 @@ var errNoMain = errors.New("this program must call docker.Main, targets.Main or 
 // binary; see package rebuild.
 func Main() {
 	serves = true
+	linked.Add(worldName, World)
 	if dir, err := os.Getwd(); err == nil {
 		rebuild.StartedIn = dir
 	}

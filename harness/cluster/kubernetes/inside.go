@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/internal/world/linked"
 )
 
 // patience is for how long a pod that runs waits for the harness, which looks for it all the time.
@@ -27,6 +28,7 @@ const patience = 30 * time.Second
 // Main carries out what pods need of this binary and exits, if the command line asks for that. Call it
 // first thing in main, of a program whose image is to be Image.
 func Main() {
+	linked.Add(worldName, World)
 	agent.Serve(map[string]func([]string) error{agent.PodRole: func(args []string) error {
 		if len(args) == 0 {
 			return errors.New("missing subcommand")

@@ -26,10 +26,15 @@
 // namespaces and their mounts end with the processes.
 package netns
 
-import "github.com/rashomon-io/rashomon/harness/cluster"
+import (
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/world/linked"
+)
 
 // worldName is what --world takes.
 const worldName = "netns"
+
+func init() { linked.Add(worldName, World) }
 
 // World returns the world of processes in network namespaces.
 func World() cluster.World { return newWorld() }

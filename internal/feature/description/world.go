@@ -70,16 +70,20 @@ func (s System) defaultWorld() (_ cluster.World, reason string) {
 	if name == worldrules.Sim {
 		reason = s.Worlds.SimulationReason
 	}
+	if name == worldrules.Docker && reason != "" && s.Worlds.Docker != nil { // A trial would not know the reason.
+		return s.Worlds.Docker, reason
+	}
 	return xslices.Find(s.Worlds.Defaults, func(w cluster.World) bool { return w != nil && w.Name() == name }), reason
 }
 
 // kinds returns what the nodes of any role are.
 func (s System) kinds() worldrules.Target {
-	t := worldrules.Target{Contain: s.Compose}
+	t := worldrules.Target{Contain: s.Compose, Ports: len(s.Target.Ports) > 0, Containable: true}
 	for _, r := range s.Roles {
 		t.Package = t.Package || r.Package
 		t.Main = t.Main || r.Main
 		t.ImageOnly = t.ImageOnly || r.Image
+		t.Containable = t.Containable && (r.Package || r.Example.Container.Image != "")
 		t.Addresses = cmp.Or(t.Addresses, r.Addresses)
 	}
 	return t

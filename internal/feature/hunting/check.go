@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
@@ -24,7 +23,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
@@ -97,33 +95,17 @@ func newCheckCall(t testing.TB, mode Mode, trial harness.Trial, options Options)
 		}
 	}
 	c.options.Catalog = spec.Catalog{Workloads: options.Catalog.Workloads, Families: options.Catalog.Families}
-	if testFlags.simulate {
-		return c.simulated()
+	if testFlags.world == "" {
+		return c
+	}
+	moved, err := c.in(testFlags.world)
+	if err == nil {
+		return moved
+	}
+	if c.assigned == nil { // A worker may have the flag for the sake of a later call.
+		t.Fatalf("-%s %s: %v", worldFlag, testFlags.world, err)
 	}
 	return c
-}
-
-// simulated returns the call as -rashomon.world sim makes it.
-func (c *checkCall) simulated() *checkCall {
-	moved := *c
-	if !worker.IsVirtual(c.trial.World) {
-		moved.trial.World, moved.trial.Target.WorldReason, moved.movedToSimulation = worldrules.Simulation(c.trial.World, sim.World()), "", true
-		moved.trial.Target.World = c.trial.World // which decides the nodes' addresses
-		moved.progressFile = ""
-	}
-	return &moved
-}
-
-// callFor returns the call that repeats a trial. A program that runs in real time by default is simulated if it was then,
-// because a pass in real time would say little about that failure.
-func (c *checkCall) callFor(trial spec.Trial) *checkCall {
-	recorded, _ := trial.WithReplayed() // The replay reports an error.
-	if recorded.World != worldrules.Sim || worker.IsVirtual(c.trial.World) || !programs.UsesProcesses(c.trial.Target) || programs.UsesPackages(c.trial.Target) {
-		return c
-	} else if _, err := worldsetup.Choose(c.t.Context(), c.trial, worldsetup.Request{Name: worldrules.Sim}); err != nil {
-		return c
-	}
-	return c.simulated()
 }
 
 // A checkCall is one call of Check.
@@ -137,8 +119,8 @@ type checkCall struct {
 	mode     Mode
 	// fromSeed is the first seed, once the call runs new trials instead of saved or requested ones.
 	fromSeed uint64
-	// movedToSimulation means that the trial is simulated although its own world runs in real time.
-	movedToSimulation bool
+	// movedFrom is the trial's own world, if it runs in another.
+	movedFrom string
 	// progressFile, if not empty, is the file through which workers report the progress of their trials.
 	progressFile string
 	stopProgress func()
@@ -167,7 +149,9 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 	requested, shrink, ok, err := c.requestedTrial()
 	if err != nil {
 		return Result{}, err
-	} else if ok {
+	}
+	repeatsRace := testFlags.trial == "" && c.looksForRaces(requested) // Its world stands for the race detector.
+	if ok && !repeatsRace {
 		c = c.callFor(requested)
 	}
 	s, err := c.newSearch(ctx)
@@ -265,8 +249,8 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 		return nil, err
 	}
 	binary.Env = append(binary.Env, assignment)
-	if c.movedToSimulation && !testFlags.simulate {
-		binary.Arguments = append([]string{"-" + worldFlag + "=" + worldrules.Sim}, binary.Arguments...)
+	if c.movedFrom != "" && testFlags.world == "" {
+		binary.Arguments = append([]string{"-" + worldFlag + "=" + c.trial.World.Name()}, binary.Arguments...)
 	}
 	s := newSearch(options, binary, mix.NewConfig(c.options.Catalog, fixed, c.trial, binary.Repeats))
 	s.config.KeepTrial, s.workload = true, resolved.Workload.Name()

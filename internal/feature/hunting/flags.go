@@ -2,13 +2,11 @@ package hunting
 
 import (
 	"cmp"
-	"errors"
 	"flag"
 	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
@@ -19,7 +17,7 @@ var testFlags struct {
 	length             time.Duration
 	keepGoing          bool
 	trial              string
-	simulate           bool
+	world              string
 }
 
 const (
@@ -38,13 +36,7 @@ func init() {
 	flag.BoolVar(&testFlags.keepGoing, "rashomon.keep-going", false, "continue a hunt after the first failure")
 	flag.IntVar(&testFlags.repeatEvery, "rashomon.repeat-every", 0, "run one in `n` simulated seeds twice, to check determinism")
 	flag.StringVar(&testFlags.trial, trialFlag, "", "run only the trial of the saved failure with this `ID`")
-	flag.Func(worldFlag, "sim runs the nodes in the simulation, instead of the system's own `world`", func(name string) error {
-		testFlags.simulate = name == sim.World().Name()
-		if !testFlags.simulate {
-			return errors.New("want sim; set other worlds in the test, as in World: process.World()")
-		}
-		return nil
-	})
+	flag.Func(worldFlag, "run the nodes in this `world`, such as sim or docker, instead of the system's own", setWorldFlag)
 }
 
 // applyTestFlags overrides the trial and the options. A flag for the length of the hunt replaces both of its limits.

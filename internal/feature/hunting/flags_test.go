@@ -2,25 +2,78 @@ package hunting
 
 import (
 	"flag"
+	"strings"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
-func TestWorldFlag(t *testing.T) {
-	t.Cleanup(func() { testFlags.simulate = false })
-	if flag.Set("rashomon.world", "docker") == nil {
-		t.Error("another world than sim was accepted")
-	}
-	if err := flag.Set("rashomon.world", "sim"); err != nil {
+func setWorld(t *testing.T, name string) {
+	t.Helper()
+	t.Cleanup(func() { testFlags.world = "" })
+	if err := flag.Set("rashomon.world", name); err != nil {
 		t.Fatal(err)
 	}
-	if world := newCheckCall(t, HuntTrial, harness.Trial{World: process.World()}, Options{}).trial.World; world.Name() != "sim" {
-		t.Errorf("the world is %s", world.Name())
+}
+
+func callOf(t *testing.T, own cluster.World, program cluster.Program) *checkCall {
+	target := harness.Target{Name: "store", Program: func(cluster.Place) cluster.Program { return program }}
+	return newCheckCall(t, HuntTrial, harness.Trial{World: own, Target: target}, Options{})
+}
+
+func TestWorldFlag(t *testing.T) {
+	if flag.Set("rashomon.world", "dokcer") == nil {
+		t.Error("an unknown world was accepted")
+	}
+	for _, name := range []string{"sim", "process", "netns"} {
+		if name == "netns" && worldrules.Host.OS != "linux" {
+			continue
+		}
+		setWorld(t, name)
+		for _, own := range []cluster.World{sim.World(), process.World(), netns.World()} {
+			if got := callOf(t, own, cluster.Program{Path: "store"}).trial.World.Name(); got != name {
+				t.Errorf("-rashomon.world %s moved a trial from %s to %s", name, own.Name(), got)
+			}
+		}
+	}
+}
+
+func TestWorldFlagSaysHowToGetAMissingWorld(t *testing.T) {
+	_, err := callOf(t, process.World(), cluster.Program{Path: "store"}).in("kubernetes")
+	if err == nil || !strings.Contains(err.Error(), "netns; call kubernetes.Main") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestWorldFlagSkipsFailuresOfOtherWorlds(t *testing.T) {
+	for _, test := range []struct {
+		own               cluster.World
+		flag, saved, want string
+	}{
+		{process.World(), "sim", "", "real time"},
+		{process.World(), "sim", "sim", ""},
+		{process.World(), "process", "", ""},
+		{process.World(), "process", "sim", "the sim world"},
+		{sim.World(), "process", "", "the sim world"},
+		{sim.World(), "process", "process", ""},
+	} {
+		setWorld(t, test.flag)
+		if got := callOf(t, test.own, cluster.Program{Path: "store"}).excludedWorld(spec.Trial{World: test.saved}); got != test.want {
+			t.Errorf("%+v: got %q", test, got)
+		}
+	}
+}
+
+func TestFailureUnderTheWorldFlagIsReplayedInThatWorld(t *testing.T) {
+	c := callOf(t, sim.World(), cluster.Program{Package: "./store"})
+	if got := c.callFor(spec.Trial{World: "process"}).trial.World.Name(); got != "process" {
+		t.Errorf("replayed in %s", got)
 	}
 }
 

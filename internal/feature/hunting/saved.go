@@ -24,7 +24,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // savedDir returns the directory of this call's saved failures.
@@ -49,8 +48,8 @@ func (c *checkCall) saveFindings(findings []Finding) {
 
 // save writes a finding to testdata and returns its directory.
 func (c *checkCall) save(finding Finding) (string, error) {
-	if c.movedToSimulation {
-		finding.Trial.World = worldrules.Sim
+	if c.movedFrom != "" {
+		finding.Trial.World = c.trial.World.Name()
 	}
 	encoded, err := json.MarshalIndent(finding.Trial, "", "  ")
 	if err != nil {
@@ -106,12 +105,14 @@ func (c *checkCall) replaySaved(ctx context.Context, s *search) (last Result, fa
 	return last, failed, nil
 }
 
-// replayInItsWorld is like replayOne, but does not let a pass in one kind of time confirm the fix of a failure in the other.
+// replayInItsWorld is like replayOne, but does not let a pass in one world confirm the fix of a failure in another.
 func (c *checkCall) replayInItsWorld(ctx context.Context, s *search, saved *failedrun.Run, dir string) (_ Result, failed bool, err error) {
 	c.t.Helper()
-	first, _ := saved.Replays()[0].WithReplayed() // The replay reports an error.
-	if c.movedToSimulation && first.World != worldrules.Sim {
-		c.t.Logf("the saved failure %s is from real time, so it is replayed only without -%s", relative(dir), worldFlag)
+	replays := saved.Replays()
+	first := replays[0]
+	first.World = replays[len(replays)-1].World // Only the seed says that a flag has chosen the world.
+	if world := c.excludedWorld(first); world != "" {
+		c.t.Logf("the saved failure %s is from %s, so it is replayed only without -%s", relative(dir), world, worldFlag)
 		return Result{}, false, nil
 	}
 	if other := c.callFor(first); other != c {

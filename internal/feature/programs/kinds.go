@@ -25,10 +25,12 @@ func Kinds(target harness.Target) worldrules.Target {
 	// The first covers a role that has no nodes in a cluster of the default size.
 	packages := anyOfKind(simulated, nodekind.Package) || hasPackages(worldrules.Sim) || hasPackages(worldrules.Netns)
 	return worldrules.Target{
-		Package:   packages,
-		Main:      anyOfKind(roles, nodekind.Main),
-		Separate:  refused == nil && !roles[0].IsFunction() && !packages,
-		ImageOnly: slices.ContainsFunc(contained, func(p cluster.Program) bool { return p.Container.Only }),
+		Package:     packages,
+		Main:        anyOfKind(roles, nodekind.Main),
+		Separate:    refused == nil && !roles[0].IsFunction() && !packages,
+		ImageOnly:   slices.ContainsFunc(contained, func(p cluster.Program) bool { return p.Container.Only }),
+		Ports:       len(target.Ports) > 0,
+		Containable: !slices.ContainsFunc(contained, func(p cluster.Program) bool { return p.Package == "" && p.Container.Image == "" }),
 	}
 }
 

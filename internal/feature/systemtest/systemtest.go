@@ -7,15 +7,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/record/phrases"
 )
-
-// Containers returns the docker world. It returns nil unless the program imports rashomontest/containers, which
-// keeps Docker's modules out of other programs.
-var Containers = func() cluster.World { return nil }
 
 // tooSlow are the anomalies that a longer recovery timeout may remove.
 var tooSlow = []anomaly.Name{anomaly.NoRecovery, anomaly.NoProgress, anomaly.NoCatchUp, anomaly.MembersDiffer}

@@ -41,11 +41,13 @@ func Choose(ctx context.Context, trial harness.Trial, r Request) (_ harness.Tria
 			return trial, err
 		}
 	}
-	if r.Name != "" || trial.Target.World != nil || trial.World.Name() != worldrules.Process {
+	local := trial.World.Name() == worldrules.Process
+	unexplained := !local && reason == ""
+	if r.Name != "" || trial.Target.World != nil || unexplained {
 		return trial, nil
 	}
 	trial.Target.WorldReason = cmp.Or(trial.Target.WorldReason, reason)
-	if traits.Of(&trial.Target).WorldFollowsFaults {
+	if local && traits.Of(&trial.Target).WorldFollowsFaults {
 		r.fitFaults(ctx, &trial)
 	}
 	if trial.Target.WorldReason != "" {
@@ -82,7 +84,7 @@ func (r Request) find(name string, target harness.Target) (world cluster.World, 
 	case name == "":
 		world, _, err = r.find(chosen, target)
 		if err != nil && (chosen == worldrules.Sim || r.Lookup == nil) { // The program refuses the simulation, or has no containers.
-			world, _, err = r.find(worldrules.Process, target)
+			world, reason, err = r.find(worldrules.Process, target)
 		}
 	case chosen == worldrules.Process:
 		world = process.World()

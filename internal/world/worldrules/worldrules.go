@@ -43,6 +43,8 @@ type Target struct {
 	Simulate, Contain   bool   // it prefers the simulation; it prefers containers
 	Obstacle            string // what else keeps the simulation from being the default
 	Addresses           string // why each node needs an IP address of its own
+	Ports               bool   // the nodes have extra ports
+	Containable         bool   // every node is a Go package or has an image
 }
 
 // Choose returns the world that was asked for, or an error if the target cannot run there. If asked is
@@ -76,21 +78,42 @@ func (p Platform) Choose(t Target, asked string) (world, reason string, err erro
 			return Sim, "", nil
 		}
 	}
-	switch {
-	case t.Addresses == "":
-		return Process, reason, nil
-	case reason == "":
-		return Netns, t.Addresses, nil
+	world, need := p.inRealTime(t)
+	if reason != "" && need != "" {
+		return world, reason + ", and " + need, nil
 	}
-	return Netns, reason + ", and " + t.Addresses, nil
+	return world, reason + need, nil
+}
+
+// inRealTime returns the default for nodes that need neither the simulation nor an image, and why if it is not Process.
+// Only Linux has network namespaces, and can tell which local process has called an extra port.
+func (p Platform) inRealTime(t Target) (world, need string) {
+	inDocker := p.OS != "linux" && t.Containable
+	switch {
+	case t.Addresses != "" && inDocker:
+		return Docker, t.Addresses
+	case t.Addresses != "":
+		return Netns, t.Addresses
+	case t.Ports && inDocker:
+		return Docker, "local processes can have extra ports only on Linux"
+	}
+	return Process, ""
+}
+
+// A describer is a world that has a description of the nodes.
+type describer interface {
+	Simulated(cluster.Deterministic) cluster.World
+}
+
+// DescribesNodes reports whether a world has a description of the nodes, without which only the simulation can run them.
+func DescribesNodes(world cluster.World) bool {
+	_, describes := world.(describer)
+	return describes
 }
 
 // Simulation returns the world that simulates a target whose own world, which may be nil, is own. That is the simulation
 // itself, unless own has a description of the nodes.
 func Simulation(own cluster.World, simulation cluster.Virtual) cluster.World {
-	type describer interface {
-		Simulated(cluster.Deterministic) cluster.World
-	}
 	described, describes := own.(describer)
 	if deterministic, ok := simulation.(cluster.Deterministic); ok && describes {
 		return described.Simulated(deterministic)
