@@ -95,6 +95,9 @@ func (p *pairing) add(e *entry, encoded string) error {
 		return p.bracket(e.bracket)
 	case e.what == marker:
 		p.markers.add(e)
+		if p.records.len == 0 && p.markers.lines.count > maxLeadingMarkers {
+			return p.markers.nothingElse()
+		}
 		return nil
 	case e.what == truncated, e.what == skipped && e.unterminated && p.records.len > 0 && (p.pending > 0 || !afterSkipped):
 		p.torn = fmt.Sprintf("line %d is truncated", e.line)

@@ -54,6 +54,19 @@ func TestMarkers(t *testing.T) {
 	runImportTests(t, tests)
 }
 
+func TestOversizedMarkersAndPaths(t *testing.T) {
+	const marker = `{"event":"phase"}` + "\n"
+	write := acked(0, "write", "1")
+	long := both(write, ":meta ["+strings.Repeat("1 ", 300)+"]")
+	runImportTests(t, map[string]importTest{
+		"leading markers": {history: strings.Repeat(marker, 50_001) + write, starts: "error: line 1", says: "none of the first 50000 lines"},
+		"later markers":   {history: write + strings.Repeat("{:event :phase}\n", 50_001), starts: "valid", says: "markers"},
+		"long marker":     {history: write + `{:event "` + strings.Repeat("x", 1<<20) + `"}`, starts: "error: line 3"},
+		"long list":       {long, jepsen.Options{Fields: "node=meta.0"}, "error: line 1", "--field ignore=meta"},
+		"ignored list":    {long, jepsen.Options{Fields: "node=meta.0,ignore=meta"}, "valid", ""},
+	})
+}
+
 func TestPaths(t *testing.T) {
 	inside := func(field, format string) string {
 		left, right := fmt.Sprintf(format, `"left"`), fmt.Sprintf(format, `"right"`)

@@ -14,6 +14,13 @@ import (
 // A marker is a map without a process and a function, such as {"type":"info","event":"phase"}. An operation that has lost
 // both looks much the same, and skipping it could change the verdict, so the rest of the map must not suggest one.
 
+const (
+	// maxMarkerSize bounds, in bytes, the search of a map for signs of an operation. A longer map is not a marker.
+	maxMarkerSize = 1 << 20
+	// maxLeadingMarkers is how many may precede the first operation. A file with more is taken to have no operations.
+	maxLeadingMarkers = 50_000
+)
+
 // signs are the ways in which a map resembles an operation. A marker has at most one.
 type signs uint
 
@@ -43,11 +50,15 @@ func (b *batch) readMarker(r *reading, start scanner) bool {
 	if typed && r.what < unknownOutcome {
 		return false
 	}
+	if b.at-start.at > maxMarkerSize {
+		return false
+	}
 	if !typed && r.unknown == "" && !r.seen[ignoredField] { // It says nothing that an operation would not.
 		return false
 	}
 	var values fields
-	new(decoder).fields(&values, string(b.out[r.from:]))
+	b.decoder.reuse()
+	b.decoder.fields(&values, string(b.out[r.from:]))
 	found := signsOfData(&values, typed)
 	if found == certainly {
 		return false
@@ -57,7 +68,7 @@ func (b *batch) readMarker(r *reading, start scanner) bool {
 	if again.value(1) != nil {
 		return false
 	}
-	for pair := range slices.Chunk(new(decoder).decode(string(again.out)).items, 2) {
+	for pair := range slices.Chunk(b.decoder.decode(string(again.out)).items, 2) {
 		if b.meaningOf([]byte(pair[0].text)) == unknownField {
 			found |= signsOfField(pair[0].text, pair[1])
 		}
@@ -141,7 +152,11 @@ func (m *markers) note() string {
 // nothingElse is the error of a file that has only markers.
 func (m *markers) nothingElse() error {
 	const advice = "if other fields have those meanings, name them as in --field process=client,type=event,f=op"
-	return at(m.lines.ranges[0][0], fmt.Errorf("no line has the :process and the :f of a client; %s", advice))
+	subject := "no line"
+	if m.lines.count > maxLeadingMarkers {
+		subject = fmt.Sprintf("none of the first %d lines", maxLeadingMarkers)
+	}
+	return at(m.lines.ranges[0][0], fmt.Errorf("%s has the :process and the :f of a client; %s", subject, advice))
 }
 
 // mayBeUninvoked is the error of a suspect marker in a file whose operations need no invocation. Elsewhere, an operation

@@ -104,6 +104,9 @@ func (b *batch) items(r *reading, in container) error {
 			b.at++
 			return nil
 		}
+		if !in.quiet && position > int64(maxExtras+len(b.mapping.meaning)) {
+			return fmt.Errorf("%.40s has more than %d items that --field does not name; pass --field ignore=%.40[1]s", in.path, maxExtras)
+		}
 		var room [20]byte
 		if f := b.memberOf(in, strconv.AppendInt(room[:0], position, 10)); f.isContainer {
 			err = b.descend(r, f, c)

@@ -39,7 +39,7 @@ func (b *batch) rewriteSteps(r *reading) error {
 		case err == nil:
 			steps.items[i] = step
 		case (f == "txn" || i > 0) && r.what <= success:
-			return fmt.Errorf("the micro-operation %.80s %w", steps.items[i], err)
+			return fmt.Errorf("micro-operation %d %w", i+1, err)
 		default: // It is no transaction, or one whose value does not matter.
 			return nil
 		}
@@ -70,7 +70,7 @@ func (b *batch) stepOf(d datum) (datum, error) {
 		switch meaning := b.stepMeaning(pair[0].text); {
 		case meaning == ignoredField:
 		case meaning == unknownField:
-			return d, b.unknownMember(clip(cmp.Or(pair[0].text, pair[0].String())))
+			return d, b.unknownMember(memberName(pair[0]))
 		case parts[meaning].kind <= null:
 			parts[meaning] = pair[1]
 		case pair[1].kind > null:
@@ -86,6 +86,14 @@ func (b *batch) stepOf(d datum) (datum, error) {
 		items = append(items, parts[valueField])
 	}
 	return datum{kind: vector, items: items}, nil
+}
+
+// memberName returns a member's key for a message. A collection is not printed, because it may be huge.
+func memberName(key datum) string {
+	if len(key.items) > 0 {
+		return "…"
+	}
+	return clip(cmp.Or(key.text, key.String()))
 }
 
 func (b *batch) unknownMember(name string) error {
