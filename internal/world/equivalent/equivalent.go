@@ -30,7 +30,7 @@ func List() []Recipe {
 		{
 			Image:        "redis:7",
 			Packages:     []string{"redis-server", "redis-sentinel", "redis-tools"},
-			Tools:        []string{"bash", "grep", "sed"},
+			Tools:        []string{"bash", "sed"},
 			Setup:        redisSetup,
 			Command:      []string{"redis-server"},
 			Instructions: []string{`ENTRYPOINT ["` + entrypoint + `"]`, "WORKDIR /data", "EXPOSE 6379"},
@@ -73,7 +73,7 @@ func List() []Recipe {
 			// util-linux has setpriv, as the server refuses to be root.
 			Image:    "postgres:15",
 			Packages: []string{"postgresql-15", "util-linux"},
-			Tools:    []string{"bash", "grep", "sed", "gzip", "zstd"},
+			Tools:    []string{"bash", "sed", "gzip", "zstd"},
 			Setup:    postgresSetup,
 			Instructions: []string{
 				`ENTRYPOINT ["` + entrypoint + `"]`, `CMD ["postgres"]`, "ENV PGDATA=/var/lib/postgresql/data",
@@ -138,14 +138,16 @@ const suite = "bookworm" // of Debian: its stable release 12, with updates and s
 
 // Arguments returns mmdebstrap's.
 func (r Recipe) Arguments(architecture string) []string {
-	// base-files brings /tmp and the like; dash is the shell.
-	packages := slices.Concat([]string{"base-files", "dash", "coreutils"}, r.Packages, r.Tools)
+	// base-files brings /tmp and the like; dash is the shell. Testcontainers looks for a listening port with awk and grep.
+	packages := slices.Concat([]string{"base-files", "dash", "coreutils", "mawk", "grep"}, r.Packages, r.Tools)
 	arguments := []string{
 		"--variant=extract",
 		"--architectures=" + architecture,
 		"--include=" + strings.Join(packages, ","),
 		// The docker world records these versions in each run.
 		`--extract-hook=for name in ` + strings.Join(r.Packages, " ") + `; do dpkg-deb --show "$1"/var/cache/apt/archives/"$name"_*.deb; done >"$1"/etc/rashomon-packages || true`,
+		// The package's own script, which would make this link, is not run.
+		`--extract-hook=ln -sf mawk "$1"/usr/bin/awk`,
 	}
 	if len(r.Setup) > 0 {
 		arguments = append(arguments, `--extract-hook=set -e; cd "$1"; `+strings.Join(r.Setup, "\n"))
