@@ -101,7 +101,7 @@ func (s *starter) start(ctx context.Context) error {
 // startError returns the error of a cluster that has not become ready.
 func (s *starter) startError(starting context.Context, err error) error {
 	if timeout := context.Cause(starting); errors.Is(timeout, errNotReady) {
-		err = s.watch.restarts.explain(err, timeout)
+		err = s.watch.explainPolicies(s.watch.restarts.explain(err, timeout))
 	}
 	if problem := s.ports.stop(); problem != "" && errors.Is(err, errNotReady) {
 		err = fmt.Errorf("%s: %w", problem, err)

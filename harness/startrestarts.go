@@ -49,15 +49,19 @@ func (s *startRestarts) allow(ctx context.Context) {
 	s.starting, s.exits = ctx, map[cluster.Node][]string{}
 }
 
-// limit returns how often a node that has exited may be restarted. The caller holds s.mu.
-func (s *startRestarts) limit(trial *trialPlan, node cluster.Node, daemonized bool) int {
+// restartLimit returns how often a node that has exited may be restarted. The caller holds w.restarts.mu.
+func (w *watch) restartLimit(node cluster.Node, status string) int {
+	s, trial := &w.restarts, w.trial
+	isService := trial.Target.Services.Restarts[node] > 0
 	mayRun := func(node cluster.Node) bool { return len(s.exits[node]) < hopelessRestarts }
 	switch {
 	case trial.Target.StartRestarts != 0:
 		return trial.Target.StartRestarts
-	case daemonized: // Each start might leave a daemon behind.
+	case isService && status == "exit status 0" && w.supervisor.RestartsAfterSuccess(node): // The world restarts only after failures.
+		return MaxStartRestarts
+	case w.seemsDaemonized(node, status): // Each start might leave a daemon behind.
 		return 0
-	case trial.Target.Services.Restarts[node] > 0: // The world has applied the service's own policy.
+	case isService: // The world has applied the service's own policy.
 		return 0
 	case !slices.ContainsFunc(cluster.Names(trial.Nodes), mayRun):
 		return hopelessRestarts
@@ -71,7 +75,7 @@ func (w *watch) restartEarly(node cluster.Node, status string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ctx := s.starting
-	limit := s.limit(w.trial, node, w.seemsDaemonized(node, status))
+	limit := w.restartLimit(node, status)
 	if ctx == nil || ctx.Err() != nil || len(s.exits[node]) >= limit {
 		return false
 	}
@@ -132,6 +136,26 @@ func (s *startRestarts) explain(err, timeout error) error {
 	return fmt.Errorf("%w; %s; the last to exit was %s", err, s.counts(), s.lastExit)
 }
 
+// explainPolicies adds to the error of a start that timed out which node its service's restart policy has restarted most often.
+func (w *watch) explainPolicies(err error) error {
+	world, ok := cluster.As[interface {
+		RestartsOf(cluster.Node) (n int, status string)
+	}](w.members.Cluster)
+	if !ok {
+		return err
+	}
+	node := slices.MaxFunc(cluster.Names(w.trial.Nodes), func(a, b cluster.Node) int {
+		first, _ := world.RestartsOf(a)
+		second, _ := world.RestartsOf(b)
+		return first - second
+	})
+	n, status := world.RestartsOf(node)
+	if n == 0 {
+		return err
+	}
+	return fmt.Errorf("%w; %s exited %s, the last with %s", err, node, plural.Count(n, "time"), w.describeExit(node, status))
+}
+
 // counts says how often each node has exited. The caller holds s.mu.
 func (s *startRestarts) counts() string {
 	var counts []string
@@ -156,9 +180,14 @@ func (s *startRestarts) report(result *checker.Result) {
 		return
 	}
 	text := fmt.Sprintf("The cluster needed restarts to become ready: %s (%s).", s.counts(), oneline.Escape(s.lastExit, restartQuote))
+	tolerate(result, claims.StartsAtOnce, text)
+}
+
+// tolerate adds a warning about a promise that is never required.
+func tolerate(result *checker.Result, promise, text string) {
 	result.Warnings = append(result.Warnings, text)
 	if len(result.Promises) > 0 { // which hunts and campaigns add up
-		result.Promises = append(result.Promises, checker.Promise{Name: claims.StartsAtOnce, Status: checker.Broken, Detail: text})
+		result.Promises = append(result.Promises, checker.Promise{Name: promise, Status: checker.Broken, Detail: text})
 	}
 }
 

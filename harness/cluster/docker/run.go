@@ -11,8 +11,8 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
-	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 
@@ -72,17 +72,8 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 	}
 }
 
-func (r *run) Terminate(ctx context.Context, signal string) error {
-	signal = cmp.Or(signal, r.node.stopSignal)
-	if runpolicy.Signal(signal) == syscall.SIGTERM {
-		return r.node.agent.Signal(ctx, "", syscall.SIGTERM)
-	}
-	// Any other signal is meant for the main process, and may mean something else to its children.
-	_, err := r.engine.api.ContainerKill(ctx, r.id, client.ContainerKillOptions{Signal: signal})
-	if errdefs.IsConflict(err) { // it has just ended
-		return nil
-	}
-	return err
+func (r *run) Terminate(ctx context.Context, signal string, grace time.Duration) (func() string, error) {
+	return agents.Terminate(ctx, r.node.agent, cmp.Or(signal, r.node.stopSignal), grace)
 }
 
 // Await returns when the engine has seen the end, or was asked in vain.

@@ -13,11 +13,13 @@ import (
 	"reflect"
 	"slices"
 	"syscall"
+	"time"
 
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/collect"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
@@ -198,9 +200,8 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 	return r.node.agent.Signal(ctx, "", signal)
 }
 
-func (r *run) Terminate(ctx context.Context, signal string) error {
-	_, err := r.node.agent.Do(ctx, agent.Request{Signal: &agent.SignalRequest{Signal: syscall.SIGTERM, Instead: signal}})
-	return err
+func (r *run) Terminate(ctx context.Context, signal string, grace time.Duration) (func() string, error) {
+	return agents.Terminate(ctx, r.node.agent, signal, grace)
 }
 
 // Await returns when the cluster has told the end, or the connection to it has ended.

@@ -8,10 +8,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"sync"
 	"syscall"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
@@ -139,6 +140,9 @@ type run struct {
 	status  syscall.WaitStatus // valid after Await, as is err
 	err     error
 	gone    chan struct{} // closed when no process of the run is left
+
+	stopping  sync.Mutex
+	awaitStop func() string // nil unless it has got its stop signal
 }
 
 func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
@@ -157,13 +161,22 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 	}
 }
 
-func (r *run) Terminate(ctx context.Context, signal string) error {
-	_, err := r.node.agent.Do(ctx, agent.Request{Signal: &agent.SignalRequest{Signal: syscall.SIGTERM, Instead: signal}})
-	return err
+func (r *run) Terminate(ctx context.Context, signal string, grace time.Duration) (func() string, error) {
+	r.stopping.Lock()
+	defer r.stopping.Unlock()
+	var err error
+	r.awaitStop, err = agents.Terminate(ctx, r.node.agent, signal, grace)
+	return r.awaitStop, err
 }
 
 func (r *run) Await() {
 	r.status, r.err = r.process.Wait()
+	r.stopping.Lock()
+	awaitStop := r.awaitStop
+	r.stopping.Unlock()
+	if awaitStop != nil { // The program may have left a server behind.
+		awaitStop()
+	}
 	r.node.closeDoors()
 }
 

@@ -4,6 +4,7 @@ package process
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -15,7 +16,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/internal/base/proc"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
 )
 
 // settleTimeout bounds how long processes may take to stop or end. A thread that waits for
@@ -79,9 +82,30 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 	return r.awaitStop(ctx)
 }
 
-func (r *run) Terminate(_ context.Context, signal string) error {
+func (r *run) Terminate(ctx context.Context, signal string, grace time.Duration) (func() string, error) {
 	r.stopping.Store(true)
-	return r.send(runpolicy.Signal(signal))
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.reaped {
+		return nil, os.ErrProcessDone
+	}
+	group := stopsignal.Host{StopSignal: runpolicy.Signal(signal), IDs: r.members}
+	stop, err := stopsignal.Send(group, stopsignal.Rules{Grace: grace})
+	if errors.Is(err, stopsignal.ErrEnded) { // Await is about to return.
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return stop.Follow(context.WithoutCancel(ctx)), nil
+}
+
+// members returns the processes of the group, with its leader first.
+func (r *run) members() []int {
+	others := xslices.Filter(allProcesses(), func(pid int) bool {
+		group, err := syscall.Getpgid(pid)
+		return err == nil && group == r.pid && pid != r.pid
+	})
+	return append([]int{r.pid}, others...)
 }
 
 func (r *run) kill(ctx context.Context) error {

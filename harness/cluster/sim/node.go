@@ -47,6 +47,8 @@ type node struct {
 
 	contents  lifecycle.Disk
 	initEnded chan struct{} // closed at the end of the last init command; nil before the first
+
+	unforwarded string // see stopsignal.Reporter; guarded by mu
 }
 
 // A life is one run of a node's program.
@@ -64,6 +66,9 @@ type life struct {
 	signal         func(syscall.Signal)
 	// signalNamed is set in place of name and signal if the life may have several processes.
 	signalNamed func(process string, signal syscall.Signal) error
+
+	// terminateTree is set in place of terminate if the life may have several processes. See tracer.Program's Terminate.
+	terminateTree func(grace time.Duration) (unforwarded func() string)
 
 	terminate func()        // delivers SIGTERM, or cancels the context of Program.Run
 	stopped   chan struct{} // nil until the life is asked to stop; closed when it has ended

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -31,7 +32,11 @@ func (n *node) stop(timeout time.Duration) string {
 	if !alive {
 		return ""
 	}
-	l.terminate()
+	if l.terminateTree != nil {
+		defer n.noteUnforwarded(l.terminateTree(timeout))
+	} else {
+		l.terminate()
+	}
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	select {
@@ -45,6 +50,23 @@ func (n *node) stop(timeout time.Duration) string {
 		return ""
 	}
 	return l.ending
+}
+
+func (n *node) noteUnforwarded(unforwarded func() string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.unforwarded = cmp.Or(n.unforwarded, unforwarded())
+}
+
+// Unforwarded implements stopsignal.Reporter.
+func (s *simulation) Unforwarded(name cluster.Node) string {
+	n := s.nodes[name]
+	if n == nil {
+		return ""
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.unforwarded
 }
 
 // exit ends a life that has exited by itself, and reports whether that is a crash.

@@ -156,7 +156,7 @@ func (m *machine) bootTraced(l *life, program cluster.Program, process kernel.Co
 		return err
 	}
 	m.pastWork = m.work()
-	m.process, l.terminate, l.signalNamed, l.stacks = started, started.Terminate, started.SignalNamed, func() []byte { return nil }
+	m.process, l.terminateTree, l.signalNamed, l.stacks = started, started.Terminate, started.SignalNamed, func() []byte { return nil }
 	l.disconnect = func() {
 		m.commands.close()
 		started.Kill()

@@ -98,6 +98,9 @@ func (s *Cluster) Configure(node cluster.Node, program cluster.Program) {
 // HasPolicy reports whether the node has a restart policy.
 func (s *Cluster) HasPolicy(node cluster.Node) bool { return s.unit(node).policy.Limit > 0 }
 
+// RestartsAfterSuccess reports whether the node's policy also covers the exit status 0.
+func (s *Cluster) RestartsAfterSuccess(node cluster.Node) bool { return s.unit(node).policy.OnSuccess }
+
 // Exhausted reports whether the node has had all the restarts that its policy allows.
 func (s *Cluster) Exhausted(node cluster.Node) bool {
 	u := s.unit(node)

@@ -40,6 +40,7 @@ type Stat struct {
 	Name                   string
 	State                  string // a letter such as R, S, D, T or Z; X if it has ended
 	Parent, Group, Threads int
+	Started                int // in clock ticks since the boot
 }
 
 // IsDead reports whether the process has ended or is a zombie.
@@ -52,7 +53,7 @@ func StatOf(id int) Stat { return parseStat(Read(id, "stat")) }
 func parseStat(text string) Stat {
 	end := strings.LastIndexByte(text, ')')
 	fields := strings.Fields(text[end+1:])
-	if end < 0 || len(fields) < 18 {
+	if end < 0 || len(fields) < 20 {
 		return Stat{State: "X"}
 	}
 	s := Stat{State: fields[0]}
@@ -60,6 +61,7 @@ func parseStat(text string) Stat {
 	s.Parent, _ = strconv.Atoi(fields[1])
 	s.Group, _ = strconv.Atoi(fields[2])
 	s.Threads, _ = strconv.Atoi(fields[17])
+	s.Started, _ = strconv.Atoi(fields[19])
 	return s
 }
 
@@ -82,5 +84,11 @@ func Status(id int, field string) string {
 // Caught returns the mask of the signals that a process handles.
 func Caught(pid int) uint64 {
 	mask, _ := strconv.ParseUint(Status(pid, "SigCgt"), 16, 64)
+	return mask
+}
+
+// Blocked returns the mask of the signals that the first thread of a process blocks.
+func Blocked(pid int) uint64 {
+	mask, _ := strconv.ParseUint(Status(pid, "SigBlk"), 16, 64)
 	return mask
 }

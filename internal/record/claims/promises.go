@@ -39,5 +39,8 @@ func KnownKey(name string) string { return strings.TrimPrefix(name, knownPrefix)
 // StartsAtOnce is the name of a promise that is never required, and is listed only if a run breaks it.
 const StartsAtOnce = "the cluster starts without restarts"
 
+// ForwardsStops is the name of another such promise.
+const ForwardsStops = "the stop signal reaches the server"
+
 // Unchecked is the text of the caveat for a named promise that was not checked.
 const Unchecked = "some promises were not checked"

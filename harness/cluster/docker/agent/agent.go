@@ -38,6 +38,8 @@ type Request struct {
 	Activity *ActivityRequest `json:"activity,omitempty"`
 	// Connect is a TCP address of the node, to which the agent tries to connect.
 	Connect string `json:"connect,omitempty"`
+	// AwaitStop waits until the last graceful stop is over.
+	AwaitStop bool `json:"await_stop,omitempty"`
 	// Hello asks what the agent can do here.
 	Hello *HelloRequest `json:"hello,omitempty"`
 }
@@ -70,6 +72,8 @@ type SignalRequest struct {
 	Signal  syscall.Signal `json:"signal"`
 	// Instead names the stop signal that replaces SIGTERM, if any.
 	Instead string `json:"instead,omitempty"`
+	// Grace makes SIGTERM a graceful stop of the whole node, which will be killed after that time.
+	Grace time.Duration `json:"grace_ns,omitempty"`
 }
 
 // A DiskRequest does that to the node's disk.
@@ -97,6 +101,8 @@ type Response struct {
 	Took time.Duration `json:"took_ns"`
 	// Refused answers Connect.
 	Refused bool `json:"refused,omitempty"`
+	// Unforwarded answers AwaitStop. It says which process did not get the signal from its parent, if any.
+	Unforwarded string `json:"unforwarded,omitempty"`
 	// Means answers Hello: how each fault is injected here.
 	Means map[cluster.Fault]string `json:"means,omitempty"`
 	// Lacks answers Hello: why a fault cannot be injected, and what would help.

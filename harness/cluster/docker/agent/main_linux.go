@@ -54,6 +54,7 @@ func run(data string, shortTTL bool) error {
 		reply:  links.holdReply,
 		clock:  clocks.Set,
 		signal: signal,
+		stops:  &stops{begin: func(request SignalRequest) (func() string, error) { return terminate(ctx, request) }},
 		disk:   links.withPower(disk.harm),
 		bind:   disk.bind,
 		activity: func(request ActivityRequest) NodeActivity {

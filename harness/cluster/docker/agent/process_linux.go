@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/proc"
-	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
 )
 
 const (
@@ -31,8 +31,8 @@ const (
 // error if there are none.
 func signal(request SignalRequest) error {
 	if request.Process == "" {
-		if namespace, err := os.Readlink("/proc/self/ns/pid"); err != nil || namespace == initialNamespace {
-			return errors.New("refusing to signal every process on the host: the agent is not in its own PID namespace")
+		if err := checkNamespace(); err != nil {
+			return err
 		}
 	}
 	signalled := make(map[int]bool)
@@ -41,8 +41,8 @@ func signal(request SignalRequest) error {
 		if err != nil {
 			return err
 		}
-		if request.Signal == syscall.SIGTERM {
-			return terminate(found, runpolicy.Signal(request.Instead))
+		if request.Signal == syscall.SIGTERM && len(found) > 0 { // Later processes are part of the shutdown.
+			return stopsignal.Broadcast(stopsignal.Host{StopSignal: syscall.SIGTERM, IDs: func() []int { return found }})
 		}
 		if request.Signal == syscall.SIGQUIT {
 			return proc.Quit(found)
@@ -73,6 +73,13 @@ func signal(request SignalRequest) error {
 		}
 	}
 	return fmt.Errorf("processes named %q are starting faster than the signal (%v) can be sent to them", request.Process, request.Signal)
+}
+
+func checkNamespace() error {
+	if namespace, err := os.Readlink("/proc/self/ns/pid"); err != nil || namespace == initialNamespace {
+		return errors.New("refusing to signal every process on the host: the agent is not in its own PID namespace")
+	}
+	return nil
 }
 
 // processes returns those that may be signalled and are not dead yet.

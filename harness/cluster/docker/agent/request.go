@@ -56,6 +56,7 @@ func parseRequest(line []byte) (Request, error) {
 
 func (r Request) validate() error {
 	actions := []bool{r.Links != nil, r.Clock != nil, r.Signal != nil, r.Disk != nil, r.Bind != nil, r.Moved != nil, r.Reply != nil, r.Activity != nil, r.Connect != "", r.Hello != nil}
+	actions = append(actions, r.AwaitStop)
 	switch asked := xslices.Count(actions, func(set bool) bool { return set }); {
 	case asked != 1:
 		return fmt.Errorf("the request has %d actions (want exactly one of links, clock, signal, disk, bind, moved, reply, activity, connect, hello)", asked)

@@ -22,6 +22,7 @@ type hands struct {
 	reply  func(replyRequest) (*lostReply, error)
 	clock  func(cluster.Clock) error
 	signal func(SignalRequest) error
+	stops  *stops
 	disk   func(cluster.Harm) error
 	hello  func() (means, lacks map[cluster.Fault]string)
 	bind   func(dirs []string)
@@ -45,6 +46,10 @@ func (h hands) do(request Request) Response {
 	case request.Clock != nil:
 		err = h.clock(request.Clock.Clock)
 		response.Unsupported = errors.Is(err, errors.ErrUnsupported)
+	case request.Signal != nil && request.Signal.isStop():
+		err = h.stops.start(*request.Signal)
+	case request.AwaitStop:
+		response.Unforwarded = h.stops.result()
 	case request.Signal != nil:
 		err = h.signal(*request.Signal)
 	case request.Bind != nil:
@@ -105,7 +110,7 @@ func serve(ctx context.Context, in io.Reader, out io.Writer, h hands) error {
 		})
 		return requests
 	}
-	links, clock, disk, activity, connect, others := lane(), lane(), lane(), lane(), lane(), lane()
+	links, clock, disk, activity, connect, stop, others := lane(), lane(), lane(), lane(), lane(), lane(), lane()
 
 	go read(ctx, in, end, func(request Request, err error) {
 		to := others
@@ -123,6 +128,8 @@ func serve(ctx context.Context, in io.Reader, out io.Writer, h hands) error {
 			to = activity
 		case request.Connect != "":
 			to = connect
+		case request.AwaitStop:
+			to = stop
 		}
 		select {
 		case to <- request:

@@ -1,34 +1,43 @@
 package agent
 
 import (
-	"errors"
-	"fmt"
+	"cmp"
+	"context"
 	"slices"
-	"syscall"
 
 	"github.com/rashomon-io/rashomon/internal/base/proc"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
 )
 
-// terminate sends a signal once to each of the processes, except to a parent that does not handle it. That is
-// typically a shell, whose death would end the node while the server is still shutting down. Processes that start
-// later are part of the shutdown, and get no signal. Any signal but SIGTERM goes only to the program's own process group,
-// because it may mean something else to its workers.
-func terminate(pids []int, signal syscall.Signal) error {
-	if len(pids) == 0 {
-		return errors.New("no process is running on the node")
+// terminate begins a graceful stop of the node, which ends with ctx at the latest.
+func terminate(ctx context.Context, request SignalRequest) (await func() string, err error) {
+	if err := checkNamespace(); err != nil {
+		return nil, err
 	}
-	handles, isParent := map[int]bool{}, map[int]bool{}
-	for _, pid := range pids {
-		isParent[proc.StatOf(pid).Parent], handles[pid] = true, proc.Caught(pid)&(1<<(signal-1)) != 0
+	node := stopsignal.Host{StopSignal: runpolicy.Signal(request.Instead), IDs: targetProcesses}
+	stop, err := stopsignal.Send(node, stopsignal.Rules{Grace: request.Grace, Contained: true})
+	if err != nil {
+		return nil, err
 	}
-	group := proc.StatOf(slices.Min(pids)).Group
-	for _, pid := range pids {
-		if isParent[pid] && !handles[pid] || signal != syscall.SIGTERM && proc.StatOf(pid).Group != group {
-			continue
+	return stop.Follow(ctx), nil
+}
+
+// targetProcesses returns the node's processes, the oldest first, which is the main one. It leaves out what the engine has
+// started beside that, such as a health check. Such a command has no parent in the namespace.
+func targetProcesses() []int {
+	ids, _ := processes("") // Without /proc there are none.
+	stats := map[int]proc.Stat{}
+	for _, id := range ids {
+		stats[id] = proc.StatOf(id)
+	}
+	ids = xslices.Filter(ids, func(id int) bool { return !stats[id].IsDead() })
+	slices.SortFunc(ids, func(a, b int) int { return cmp.Or(cmp.Compare(stats[a].Started, stats[b].Started), cmp.Compare(a, b)) })
+	return xslices.Filter(ids, func(id int) bool {
+		for slices.Contains(ids, stats[id].Parent) {
+			id = stats[id].Parent
 		}
-		if err := syscall.Kill(pid, signal); err != nil && !errors.Is(err, syscall.ESRCH) {
-			return fmt.Errorf("cannot send %v to process %d: %w (the agent may need CAP_KILL)", signal, pid, err)
-		}
-	}
-	return nil
+		return id == ids[0] || stats[id].Parent != 0
+	})
 }

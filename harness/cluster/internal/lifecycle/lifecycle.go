@@ -24,8 +24,9 @@ type Run interface {
 	// Signal sends SIGSTOP, SIGCONT or SIGKILL to all processes of the run, and returns nil once they have obeyed.
 	// It also sends SIGQUIT as package quit does, and then does not wait.
 	Signal(context.Context, syscall.Signal) error
-	// Terminate sends a Program.StopSignal, and does not wait.
-	Terminate(ctx context.Context, signal string) error
+	// Terminate sends a Program.StopSignal by the rules of package stopsignal, and does not wait. Once the run
+	// has ended, await returns the Unforwarded of that stop. It is nil if there was nothing to signal.
+	Terminate(ctx context.Context, signal string, grace time.Duration) (await func() string, err error)
 	// Await returns when the run has ended.
 	Await()
 	// End is called after that, and returns when all that the run said is in its logs.
@@ -47,6 +48,8 @@ type Node[R Run] struct {
 	mu      sync.Mutex     // guards the rest, and is never held for long
 	last    *life[R]       // the present or last one; nil before the first
 	telling sync.WaitGroup // calls of Exited and Lost
+
+	unforwarded string // see stopsignal.Reporter
 }
 
 // A life is what is known of a run.

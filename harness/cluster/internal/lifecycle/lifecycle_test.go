@@ -41,7 +41,9 @@ func (f *fake) Signal(_ context.Context, signal syscall.Signal) error {
 	return nil
 }
 
-func (f *fake) Terminate(ctx context.Context, _ string) error { return f.Signal(ctx, syscall.SIGTERM) }
+func (f *fake) Terminate(ctx context.Context, _ string, _ time.Duration) (func() string, error) {
+	return func() string { return "" }, f.Signal(ctx, syscall.SIGTERM)
+}
 
 func (f *fake) Await() { <-f.ended }
 

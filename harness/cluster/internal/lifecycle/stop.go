@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -29,9 +30,12 @@ func (all Nodes[R, N]) Stop(ctx context.Context, name cluster.Node, timeout time
 // Stop sends the stop signal to the run, and kills it after the timeout. The node is not held meanwhile, so it can be
 // killed or closed. The status is empty unless the run has exited by itself.
 func (n *Node[R]) Stop(ctx context.Context, timeout time.Duration) (status string, err error) {
-	l, err := n.terminate(ctx)
+	l, await, err := n.terminate(ctx, timeout)
 	if l == nil {
 		return "", err
+	}
+	if await != nil {
+		defer n.noteUnforwarded(await)
 	}
 	select {
 	case <-l.gone:
@@ -46,21 +50,40 @@ func (n *Node[R]) Stop(ctx context.Context, timeout time.Duration) (status strin
 }
 
 // terminate sends the stop signal and returns the life that received it, or nil.
-func (n *Node[R]) terminate(ctx context.Context) (*life[R], error) {
+func (n *Node[R]) terminate(ctx context.Context, grace time.Duration) (_ *life[R], await func() string, err error) {
 	defer n.Hold()()
 	if n.AtRest() == nil {
-		return nil, nil
+		return nil, nil, nil
 	}
 	l := n.last
 	n.mu.Lock()
 	l.stopping = true
 	n.mu.Unlock()
-	err := l.run.Terminate(ctx, l.stopSignal)
+	await, err = l.run.Terminate(ctx, l.stopSignal, grace)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if err != nil && !l.ended {
 		l.stopping = false
-		return nil, err
+		return nil, nil, err
 	}
-	return l, nil
+	return l, await, nil
+}
+
+func (n *Node[R]) noteUnforwarded(await func() string) {
+	unforwarded := await()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.unforwarded = cmp.Or(n.unforwarded, unforwarded)
+}
+
+// Unforwarded implements stopsignal.Reporter.
+func (all Nodes[R, N]) Unforwarded(name cluster.Node) string {
+	member, exists := all[name]
+	if !exists {
+		return ""
+	}
+	n := member.Life()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.unforwarded
 }

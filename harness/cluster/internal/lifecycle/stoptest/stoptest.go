@@ -11,10 +11,15 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
 )
 
 // idle announces that the node's traps are set, and keeps it running.
 const idle = `echo ready; while :; do sleep 0.05; done`
+
+// saving is an entry script that needs its server for a while after the signal.
+const saving = `trap 'sleep 0.3; echo saved; kill $server; wait; exit 0' TERM
+sh -c "trap 'echo ended; exit' TERM; ` + idle + `" & server=$!; wait`
 
 const ownSignal = "has its own signal"
 
@@ -26,13 +31,15 @@ func Run(t *testing.T, build func(*testing.T, cluster.Spec) cluster.Cluster) {
 		status       string // a part of it; empty if the node must be killed
 		logged       string
 		crashes      bool
+		unforwarded  string
 	}{
-		{"exits", `trap 'echo flushed; exit 3' TERM; ` + idle, time.Minute, "exit status 3", "flushed", false},
-		{"has no handler", `echo ready; exec sleep 600`, time.Minute, "signal: terminated", "", false},
-		{"ignores the signal", `trap '' TERM; ` + idle, 100 * time.Millisecond, "", "", false},
-		{"runs under a shell", `sh -c "trap 'sleep 0.2; echo flushed; exit' TERM; ` + idle + `"; true`, time.Minute, " ", "flushed", false},
-		{ownSignal, `trap '' TERM; trap 'echo flushed; exit 4' USR1; ` + idle, time.Minute, "exit status 4", "flushed", false},
-		{"crashes", `ulimit -c 0; trap 'kill -s SEGV $$' TERM; ` + idle, time.Minute, "segmentation fault", "", true},
+		{"exits", `trap 'echo flushed; exit 3' TERM; ` + idle, time.Minute, "exit status 3", "flushed", false, ""},
+		{"has no handler", `echo ready; exec sleep 600`, time.Minute, "signal: terminated", "", false, ""},
+		{"ignores the signal", `trap '' TERM; ` + idle, 100 * time.Millisecond, "", "", false, ""},
+		{"runs under a shell", `sh -c "trap 'sleep 0.2; echo flushed; exit' TERM; ` + idle + `"; true`, time.Minute, " ", "flushed", false, "sh does not pass the stop signal on to sh"},
+		{"saves before it ends its server", saving, time.Minute, "exit status 0", "saved\nended", false, ""},
+		{ownSignal, `trap '' TERM; trap 'echo flushed; exit 4' USR1; ` + idle, time.Minute, "exit status 4", "flushed", false, ""},
+		{"crashes", `ulimit -c 0; trap 'kill -s SEGV $$' TERM; ` + idle, time.Minute, "segmentation fault", "", true, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var crashed atomic.Bool
@@ -60,6 +67,10 @@ func Run(t *testing.T, build func(*testing.T, cluster.Spec) cluster.Cluster) {
 			status, err := stopper.Stop(t.Context(), "n1", test.timeout)
 			if err != nil || (status == "") != (test.status == "") || !strings.Contains(status, test.status) || !logged(test.logged) {
 				t.Errorf("got the status %q and the error %v, want %q and a log with %q", status, err, test.status, test.logged)
+			}
+			reporter, _ := cluster.As[stopsignal.Reporter](c)
+			if got := reporter.Unforwarded("n1"); got != test.unforwarded {
+				t.Errorf("got the warning %q, want %q", got, test.unforwarded)
 			}
 			if down := c.State("n1") == cluster.Down; down == test.crashes {
 				t.Errorf("the node is %s", c.State("n1"))

@@ -50,8 +50,8 @@ type Config struct {
 type Program interface {
 	// Kill ends it at once, and releases its sockets and files.
 	Kill()
-	// Terminate asks it to shut down.
-	Terminate()
+	// Terminate asks it to shut down within a grace period. Once it has ended, unforwarded returns that of the stopsignal.Stop.
+	Terminate(grace time.Duration) (unforwarded func() string)
 	// SignalNamed sends a signal to the processes with a name, or to all if that is empty.
 	SignalNamed(name string, signal syscall.Signal) error
 	// Work estimates the processor time that it has taken, in nanoseconds. Unlike a measurement, it repeats.

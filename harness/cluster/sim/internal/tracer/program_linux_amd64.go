@@ -11,7 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
 )
 
 // maxThreads limits the threads and unreaped processes of a program.
@@ -46,7 +46,8 @@ type program struct {
 	address       [maxAddress]byte
 	addressLength uint32
 
-	terminating, killed bool
+	stop   *stopsignal.Stop // nil until it is asked to shut down
+	killed bool
 }
 
 // An abort ends the program and the trial, as the value of a panic. It completes the sentence "the node ...".
@@ -107,9 +108,16 @@ func (m *program) run(image *image) {
 	}
 }
 
-// ended reports whether the program is over. After SIGTERM, a shell may exit before the server that it has started.
+// ended reports whether the program is over. After the stop signal, a shell may exit before the server that it has started.
 func (m *program) ended() bool {
-	return m.killed || m.first.exited && (!m.terminating || m.config.Contained || len(m.threads) == 0)
+	switch {
+	case m.killed || !m.first.exited:
+		return m.killed
+	case m.stop == nil:
+		return true
+	}
+	over := m.stop.Check()
+	return len(m.threads) == 0 || m.config.Contained && over
 }
 
 func (m *program) Kill() {
@@ -140,21 +148,6 @@ func (m *program) Kill() {
 	m.kernel.Kill()
 	m.alarm.Latency = 0
 	m.alarm.RingBy(0)
-}
-
-func (m *program) Terminate() {
-	m.terminating = true
-	parents := xslices.FilterMap(m.processes, func(p *process) (*process, bool) { return p.parent, !p.exited })
-	m.signalFromOutside(m.config.StopSignal, func(p *process) bool {
-		switch {
-		case !m.config.Contained:
-			return p == m.first || p.pgid == m.first.pgid
-		case m.config.StopSignal != unix.SIGTERM:
-			return p == m.first
-		}
-		// A parent without a handler is usually a shell, whose death would end the container before its server has shut down.
-		return p.actions[unix.SIGTERM].handler != sigDefault || !slices.Contains(parents, p)
-	})
 }
 
 func (m *program) SignalNamed(name string, signal syscall.Signal) error {

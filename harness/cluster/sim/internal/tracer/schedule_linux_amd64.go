@@ -88,6 +88,7 @@ func (m *program) schedule() {
 func (m *program) choose() *thread {
 	m.checkMemoryIfDue()
 	m.next, m.runnable = never, m.runnable[:0]
+	m.followStop()
 	for i := 0; i < len(m.processes); i++ {
 		m.processes[i].fireTimers()
 	}
