@@ -49,6 +49,11 @@ const (
 	defaultMembershipTimeout = 20 * time.Second
 	maxFinalTimeout          = 10 * time.Minute
 
+	// longestHealthCheck is how much each retry of a health check may add to the start timeout, besides its interval.
+	longestHealthCheck = 10 * time.Second
+	// maxTimedRetries keeps a number that means "forever" from overflowing.
+	maxTimedRetries = 10_000
+
 	// startupFactor scales the measured start time to a limit for recovery or a membership change.
 	startupFactor = 2
 	// recoveryAttempts is how many client timeouts fit into the default limit for recovery. A system may drop the
@@ -136,7 +141,9 @@ func healthCheckTime(services cluster.Services) time.Duration {
 		for other := range services.After[name] {
 			before = max(before, visit(other))
 		}
-		chain[name] = before + services.Checks[name].Patience
+		check := services.Checks[name]
+		attempts := time.Duration(min(check.Retries, maxTimedRetries)) * min(cmp.Or(check.Timeout, longestHealthCheck), longestHealthCheck)
+		chain[name] = before + check.Patience + attempts
 		return chain[name]
 	}
 	var longest time.Duration

@@ -88,7 +88,7 @@ That file does not run until each <REPLACE> in it has been edited.`,
 }
 
 func (c Command) initCompose(command *cobra.Command, compose string, options scaffold.Options) error {
-	result, err := scaffold.WriteForCompose(compose, options)
+	result, err := scaffold.WriteForCompose(command.Context(), compose, options)
 	if err != nil {
 		return failureError{fmt.Errorf("init: %w", err)}
 	}

@@ -25,8 +25,10 @@ type Services struct {
 	// Optional has the services that others can do without, by name. If such a companion fails, or such a service stays
 	// unhealthy, the world reports that and starts those that wait for it.
 	Optional map[string]bool
-	// Restarts is how many times a service is restarted after it fails, by name. A companion is restarted
-	// only until it has been healthy, and a node until AwaitCompanions is called. Program.Restart applies after that.
+	// Restarts is how many times a service is restarted after it fails, by name. A node is restarted only
+	// until AwaitCompanions is called, and Program.Restart applies after that. A companion whose Program.Restart is "always"
+	// is also restarted after the status 0, unless it is a job: another service waits for its completion,
+	// or it exits within five seconds without having been healthy.
 	Restarts map[string]int
 	// Builds has the images that the world builds, by their name in Container.Image.
 	Builds map[string]Build
@@ -98,8 +100,9 @@ type Check struct {
 	Command  []string      // empty means the image's HEALTHCHECK, with its timing
 	Patience time.Duration // until it must have succeeded, if another service waits for it
 	Timeout  time.Duration // of one attempt; at least 30 seconds are allowed
-	// StartPeriod, Interval and Retries apply if Command is empty. Those that are not zero override the
-	// timing of the image's HEALTHCHECK, as Timeout does. The result replaces Patience in the world.
+	// StartPeriod, Interval and Retries are Docker's. A service may outlast its Patience until Docker would have counted
+	// that many failures. If Command is empty, those that are not zero override the timing of the image's HEALTHCHECK,
+	// as Timeout does, and the result replaces Patience in the world.
 	StartPeriod, Interval time.Duration
 	Retries               int
 }

@@ -353,6 +353,11 @@ func (c *containers) Stop(ctx context.Context, name cluster.Node, timeout time.D
 	return c.nodes.Stop(ctx, name, timeout)
 }
 
+// RestartsOf returns how often its restart policy has restarted a node during the startup, and its last exit status.
+func (c *containers) RestartsOf(name cluster.Node) (n int, status string) {
+	return c.startup.RestartsOf(name)
+}
+
 // AwaitCompanions implements cluster.Accompanied.
 func (c *containers) AwaitCompanions(ctx context.Context) error {
 	if err := c.startup.AwaitCompanions(ctx); err != nil {

@@ -100,6 +100,11 @@ func (s *simulation) startServices() cluster.Cluster {
 	return c
 }
 
+// RestartsOf returns how often its restart policy has restarted a node during the startup, and its last exit status.
+func (c containers) RestartsOf(name cluster.Node) (n int, status string) {
+	return c.startup.RestartsOf(name)
+}
+
 // runCompanion implements containerrules.World's RunCompanion.
 func (s *simulation) runCompanion(ctx context.Context, name string, _ int, started func()) (failure string, exited bool) {
 	n, ended := s.nodes[name], make(chan string, 1)

@@ -54,9 +54,9 @@ func preferring(all []*candidate, wanted func(*candidate) bool) []*candidate {
 // rank is greatest for the service that is most likely under test. Any application comes before a store.
 func (c *candidate) rank(all []*candidate) []int {
 	replicas := xslices.Filter(all, c.hasReplica)
-	used := len(reachable(replicas, anyLink))
+	used, count := len(reachable(replicas, anyLink)), containers(replicas)
 	if c.store != nil {
-		return []int{0, oneIf(len(replicas) > 1), oneIf(!c.store.supports), oneIf(len(replicas) > 2), used, len(replicas)}
+		return []int{0, oneIf(count > 1), oneIf(!c.store.supports), oneIf(count > 2), used, count}
 	}
 	isShell := slices.Contains([]string{"busybox", "alpine", "debian", "ubuntu"}, imageName(c.ServiceConfig))
 	if c.port == 0 && isShell {
@@ -66,7 +66,7 @@ func (c *candidate) rank(all []*candidate) []int {
 		1,
 		oneIf(!c.isWorker()),
 		oneIf(len(c.stores()) > 0),
-		oneIf(len(replicas) > 1),
+		oneIf(count > 1),
 		oneIf(c.Build != nil),
 		oneIf(len(c.Ports) > 0),
 		oneIf(c.port != 0),

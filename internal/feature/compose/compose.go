@@ -4,7 +4,6 @@ package compose
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -22,12 +21,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
-)
-
-// These limit how often "restart" restarts a service that fails.
-const (
-	maxNodeRestarts      = 10
-	maxAuxiliaryRestarts = 60
 )
 
 // Config is what a target file says about its Compose file.
@@ -55,7 +48,8 @@ type Config struct {
 // Read reads the Compose file. The services that are not nodes become their companions.
 func Read(c Config) (*Project, error) {
 	path := paths.Resolve(c.Dir, c.File)
-	from, err := load(path)
+	named, _ := cutPorts(c.Nodes)
+	from, err := load(path, named)
 	if err != nil {
 		return nil, err
 	}
@@ -64,6 +58,9 @@ func Read(c Config) (*Project, error) {
 		return nil, err
 	}
 	p := newProject(from, c)
+	for replica, service := range p.replicaOf {
+		written[replica] = written[service]
+	}
 	p.written, p.expand = written, c.Expand
 	p.Notes = append(p.Notes, overrideNote(path)...)
 	switch len(p.problems) {
@@ -74,35 +71,6 @@ func Read(c Config) (*Project, error) {
 	default:
 		return nil, fmt.Errorf("%d problems:\n  %s", len(p.problems), strings.Join(p.problems, "\n  "))
 	}
-}
-
-// load reads a Compose file as "docker compose -f" does. Variables come from the environment,
-// or else from the .env file beside it.
-func load(path string) (*types.Project, error) {
-	project, err := loadProject(path, "")
-	if err != nil && strings.Contains(err.Error(), "project name") { // The directory's name is not a valid one.
-		return loadProject(path, "rashomon")
-	}
-	return project, err
-}
-
-// loadProject is load with a project name, or with Compose's default if that is empty.
-func loadProject(path, name string) (*types.Project, error) {
-	g := &guard{checked: map[string]bool{}, projectDirs: map[string]bool{}}
-	if err := cmp.Or(g.check(path), checkDotEnv(filepath.Join(filepath.Dir(path), ".env"))); err != nil {
-		return nil, err
-	}
-	options, err := cli.NewProjectOptions([]string{path}, cli.WithName(name), cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv,
-		cli.WithDefaultProfiles(), cli.WithResourceLoader(g), cli.WithLoadOptions(g.watchInterpolation))
-	if err != nil {
-		return nil, err
-	}
-	project, err := options.LoadProject(context.Background())
-	if err != nil {
-		return nil, errors.New(strings.Replace(err.Error(), " false schema", " is not a valid Compose key", 1))
-	}
-	readShortNames(project)
-	return project, g.checkEnvFiles(project)
 }
 
 // overrideNote returns a note if a plain "docker compose" would merge another file into this one.
@@ -130,6 +98,8 @@ type Project struct {
 	written types.Services    // before their templates were filled in
 	called  map[string]string // by service: a node's name, or its own
 	expand  func(string, Choices) (string, error)
+
+	replicaOf map[string]string // the service that each added one is a copy of
 }
 
 func newProject(from *types.Project, c Config) *Project {
@@ -139,9 +109,10 @@ func newProject(from *types.Project, c Config) *Project {
 	}}
 	var clientPorts []string
 	c.Nodes, clientPorts = cutPorts(c.Nodes)
+	c.Nodes = p.addReplicas(c.Nodes)
 	p.nameNodes(c)
-	for _, name := range from.ServiceNames() {
-		p.addService(from.Services[name])
+	for _, name := range p.from.ServiceNames() {
+		p.addService(p.from.Services[name])
 	}
 	p.addLinks()
 	p.addQualifiedNames()
@@ -150,7 +121,7 @@ func newProject(from *types.Project, c Config) *Project {
 	p.addPorts(c, clientPorts)
 	p.addAddresses()
 	p.shareDirectories(c.Data)
-	p.Notes = append(notes(from), p.Notes...)
+	p.Notes = append(notes(p.from), p.Notes...)
 	return p
 }
 
@@ -190,7 +161,7 @@ func (p *Project) nameNodes(c Config) {
 		case p.called[name] == "":
 			p.problem("nodes lists %q, but %s defines no such service", name, c.File)
 		case slices.Contains(c.Nodes[:i], name):
-			p.problem("nodes lists service %s twice", name)
+			p.problem("nodes lists service %s twice, but it has one container; set its deploy.replicas", name)
 		default:
 			p.called[name], p.Names[node] = node, name
 		}
@@ -210,17 +181,17 @@ func (p *Project) addService(service types.ServiceConfig) {
 		}
 	}
 	p.changeHost(service.Name, func(host *cluster.Host) { *host = hostOf(service, p.from) })
-	limit := maxAuxiliaryRestarts
 	if p.isNode(service.Name) {
-		p.nodes[name], limit = p.withPolicies(program, service), maxNodeRestarts
+		p.nodes[name] = p.withPolicies(program, service)
 	} else {
+		program.Restart = restartOf(service)
 		p.Companions[name] = program
 		if slices.ContainsFunc(service.Ports, func(port types.ServicePortConfig) bool { return port.Published != "" }) {
 			p.note("ignored in %s: ports: only the ports of nodes are published", service.Name)
 		}
 	}
 	if policy, _ := runpolicy.ParseRestart(restartOf(service)); policy.Limit > 0 { // It is always valid.
-		p.Restarts[name] = min(policy.Limit, limit)
+		p.Restarts[name] = min(policy.Limit, math.MaxInt32)
 	}
 }
 
@@ -289,6 +260,9 @@ func (p *Project) order(service types.ServiceConfig, called map[string]string) e
 		result.Command = slices.Concat([]string{"/bin/sh", "-c"}, check.Test[1:])
 	default:
 		result.Command = check.Test[1:]
+	}
+	if len(result.Command) > 0 {
+		result.StartPeriod, result.Interval, result.Retries = start, interval, int(min(retries, math.MaxInt32))
 	}
 	p.Checks[called[service.Name]] = result
 	return nil

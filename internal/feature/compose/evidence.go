@@ -59,9 +59,9 @@ type candidate struct {
 	doubt  string       // about the port
 }
 
-// candidatesOf returns the services in the order of their names.
-func candidatesOf(project *types.Project) []*candidate {
-	all := xslices.Map(project.ServiceNames(), func(name string) *candidate {
+// candidatesOf returns the named services, in that order.
+func candidatesOf(project *types.Project, names []string) []*candidate {
+	all := xslices.Map(names, func(name string) *candidate {
 		return &candidate{ServiceConfig: project.Services[name], store: systemOf(project.Services[name])}
 	})
 	dialed := map[*candidate][]int{}

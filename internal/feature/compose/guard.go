@@ -79,9 +79,6 @@ type guard struct {
 // watchInterpolation lets the guard see what each project_directory becomes, which depends on the
 // .env files of the projects that include it.
 func (g *guard) watchInterpolation(options *loader.Options) {
-	if options.Interpolate == nil {
-		return // The cli package also applies options to an empty value, to inspect them.
-	}
 	substitute := options.Interpolate.Substitute
 	options.Interpolate.Substitute = func(text string, variables template.Mapping) (string, error) {
 		value, err := substitute(text, variables)

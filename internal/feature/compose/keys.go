@@ -186,7 +186,6 @@ func partlyApplied(service types.ServiceConfig, of *types.Project) (all []string
 			all = append(all, what)
 		}
 	}
-	note(service.GetScale() != 1, "scale: only one container runs; define a separate service for each node")
 	note(!slices.Contains([]string{"", types.PullPolicyBuild, types.PullPolicyMissing, types.PullPolicyIfNotPresent}, service.PullPolicy),
 		"pull_policy: an image is pulled only if it is missing")
 	if deploy := service.Deploy; deploy != nil && deploy.Resources.Limits != nil {

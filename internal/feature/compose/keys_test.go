@@ -220,7 +220,7 @@ func TestAppliedComposeKeysMatter(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "compose.yaml"), []byte(compose), 0o666); err != nil {
 			t.Fatal(err)
 		}
-		from, err := load(filepath.Join(dir, "compose.yaml"))
+		from, err := load(filepath.Join(dir, "compose.yaml"), nil)
 		if err != nil {
 			return err.Error()
 		}

@@ -38,7 +38,7 @@ func Propose(compose string) (_ Proposal, err error) {
 	if compose, err = filepath.Abs(compose); err != nil {
 		return Proposal{}, err
 	}
-	from, err := load(compose)
+	from, err := load(compose, nil)
 	if err != nil {
 		return Proposal{}, err
 	}
@@ -46,16 +46,17 @@ func Propose(compose string) (_ Proposal, err error) {
 	if err != nil {
 		return Proposal{}, err
 	}
-	if len(from.Services) == 0 {
-		return Proposal{}, fmt.Errorf("%s defines no services, or only services with profiles that are not enabled", compose)
+	running := xslices.Filter(from.ServiceNames(), func(name string) bool { return new(from.Services[name]).GetScale() > 0 })
+	if len(running) == 0 {
+		return Proposal{}, fmt.Errorf("%s defines no services, or only services with profiles that are not enabled, or with 0 replicas", compose)
 	}
-	all := candidatesOf(from)
+	all := candidatesOf(from, running)
 	roles, notes := suiteRoles(from, all)
 	suite := roles != nil
 	if !suite {
 		roles = classify(all)
 	}
-	roles = inStartOrder(roles)
+	roles = withReplicas(inStartOrder(roles))
 	nodes, servers := nodesOf(roles), nodesOf(roles, asServer)
 	if len(nodes) > cluster.MaxNodes {
 		return Proposal{}, fmt.Errorf("%s has %d services to test, but the limit is %d; give some a profile to omit them", compose, len(nodes), cluster.MaxNodes)
@@ -66,7 +67,7 @@ func Propose(compose string) (_ Proposal, err error) {
 		if !suite && node.port != 0 {
 			entry += ":" + strconv.Itoa(node.port)
 		}
-		if !suite && node.doubt != "" {
+		if !suite && node.doubt != "" && !slices.Contains(notes, node.doubt) {
 			notes = append(notes, node.doubt)
 		}
 		c.Nodes = append(c.Nodes, entry)
@@ -109,6 +110,9 @@ func (p *Project) nodeKeys(c Config, roles []proposedRole) string {
 	server := nodesOf(roles, asServer)[0]
 	fmt.Fprintf(&b, "name: %q\ncompose: %q\n\n", cmp.Or(strings.Trim(server.systemName(), "-_."), server.Name), c.File)
 	b.WriteString("# The services that faults affect, as SERVICE or SERVICE:CLIENT_PORT. By default, clients use the image's only port.\n")
+	if len(p.replicaOf) > 0 {
+		b.WriteString("# A service with deploy.replicas is listed once for each container.\n")
+	}
 	if len(p.Companions) > 0 {
 		fmt.Fprintf(&b, "# These services run without faults: %s\n", strings.Join(slices.Sorted(maps.Keys(p.Companions)), ", "))
 	}

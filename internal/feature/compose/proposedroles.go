@@ -89,10 +89,20 @@ func roleTable(roles []proposedRole, all []*candidate) string {
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprint(table, "ROLE\tSERVICES\tIN A TRIAL")
 	for _, p := range []purpose{asServer, asWorker, asDependency, asDriver, asJob, asAuxiliary} {
-		if names := xslices.Map(nodesOf(roles, p), func(c *candidate) string { return c.Name }); len(names) > 0 {
+		if names := countedNames(nodesOf(roles, p)); len(names) > 0 {
 			fmt.Fprintf(table, "\n%s\t%s\t%s", p.name, strings.Join(names, ", "), p.meaning)
 		}
 	}
 	_ = table.Flush() // A Builder never fails.
 	return b.String()
+}
+
+// countedNames returns the name of each service once, with the number of its replicas among the nodes.
+func countedNames(nodes []*candidate) []string {
+	return xslices.Map(xslices.Distinct(nodes), func(c *candidate) string {
+		if n := xslices.Count(nodes, func(other *candidate) bool { return other == c }); n > 1 {
+			return fmt.Sprintf("%s (%d replicas)", c.Name, n)
+		}
+		return c.Name
+	})
 }

@@ -1,12 +1,14 @@
 package scaffold
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/feature/compose"
 )
 
@@ -14,8 +16,8 @@ import (
 const ComposeTargetFile = "faulttest.yaml"
 
 // WriteForCompose creates a target file beside a Compose file. It never replaces a file.
-func WriteForCompose(file string, options Options) (Result, error) {
-	proposal, err := compose.Propose(file)
+func WriteForCompose(ctx context.Context, file string, options Options) (Result, error) {
+	proposal, err := concurrently.UnlessDone(ctx, func() (compose.Proposal, error) { return compose.Propose(file) })
 	if err != nil {
 		return Result{}, err
 	}

@@ -27,12 +27,12 @@ const checked cluster.Stage = "checked"
 var errNoCheck = errors.New("neither the service nor its image has a health check; add one, or use the condition service_started")
 
 // check repeats a health check until it succeeds. As under Compose, a service that stays unhealthy fails
-// only if another waits for it. An attempt that outlasts the Patience is still awaited.
+// only if another waits for it. An attempt that outlasts the Patience is still awaited, and so are the Retries.
 func (s *Startup) check(name string, check cluster.Check) {
 	if len(check.Command) == 0 {
 		var err error
 		check, err = s.imageCheck(name, check)
-		if errors.Is(err, errNoCheck) && !s.awaitedHealthy(name) {
+		if errors.Is(err, errNoCheck) && !s.awaited(name, cluster.Healthy) {
 			s.reach(milestone{name, checked})
 			return
 		}
@@ -42,22 +42,25 @@ func (s *Startup) check(name string, check cluster.Check) {
 		}
 	}
 	_, isCompanion := s.spec.Services.Companions[name]
-	awaited := s.awaitedHealthy(name)
+	awaited := s.awaited(name, cluster.Healthy)
+	failures := newStreak(check)
 	for began := time.Now(); !s.hasReached(milestone{name, cluster.Completed}) && !s.hasReached(milestone{name, abandoned}); {
 		attempt, cancel := context.WithTimeout(s.life, max(check.Timeout, checkTimeout))
+		start := time.Since(began)
 		err := s.world.Execute(attempt, name, check.Command)
 		cancel()
 		s.mu.Lock()
 		s.unhealthy[name] = err
 		begun := s.begun
 		s.mu.Unlock()
-		switch overdue := time.Since(began) >= check.Patience; {
+		failures.add(start, time.Since(began))
+		switch overdue := time.Since(began) >= check.Patience && failures.count >= check.Retries; {
 		case err == nil:
 			s.reach(milestone{name, cluster.Healthy})
 			s.reach(milestone{name, checked})
 			return
 		case overdue && awaited:
-			s.abandon(name, fmt.Sprintf("is not healthy after %v: %v", check.Patience, err))
+			s.abandon(name, fmt.Sprintf("is not healthy after %s: %v", describeLimit(check), err))
 			return
 		case overdue && begun && !isCompanion:
 			return
@@ -68,10 +71,10 @@ func (s *Startup) check(name string, check cluster.Check) {
 	}
 }
 
-// awaitedHealthy reports whether some service starts only when the named one is healthy.
-func (s *Startup) awaitedHealthy(name string) bool {
+// awaited reports whether some service starts only when the named one has reached a stage.
+func (s *Startup) awaited(name string, stage cluster.Stage) bool {
 	for _, after := range s.spec.Services.After {
-		if after[name] == cluster.Healthy {
+		if after[name] == stage {
 			return true
 		}
 	}
@@ -85,9 +88,10 @@ func (s *Startup) imageCheck(name string, overrides cluster.Check) (cluster.Chec
 		return cluster.Check{}, cmp.Or(err, errNoCheck)
 	}
 	interval, retries := cmp.Or(overrides.Interval, image.Interval, checkInterval), cmp.Or(overrides.Retries, image.Retries, checkRetries)
+	startPeriod := cmp.Or(overrides.StartPeriod, image.StartPeriod)
 	return cluster.Check{
 		Command: image.Command, Timeout: cmp.Or(overrides.Timeout, image.Timeout),
-		Patience: cmp.Or(overrides.StartPeriod, image.StartPeriod) + interval*time.Duration(retries),
+		Patience: startPeriod + interval*time.Duration(retries), StartPeriod: startPeriod, Interval: interval, Retries: retries,
 	}, nil
 }
 

@@ -16,14 +16,23 @@ func TestImageCheckTakesOverrides(t *testing.T) {
 	}
 	s := NewStartup(cluster.Spec{}, World{ImageCheck: func(_ context.Context, name string) (cluster.Check, error) { return images[name], nil }})
 	for _, test := range []struct {
-		overrides         cluster.Check
-		patience, timeout time.Duration
+		overrides, want cluster.Check
 	}{
-		{cluster.Check{}, 9 * time.Second, time.Second},
-		{cluster.Check{StartPeriod: time.Minute, Retries: 30}, 2 * time.Minute, time.Second},
-		{cluster.Check{Interval: time.Second, Timeout: time.Minute}, 5 * time.Second, time.Minute},
+		{
+			cluster.Check{},
+			cluster.Check{Patience: 9 * time.Second, Timeout: time.Second, StartPeriod: time.Second, Interval: 2 * time.Second, Retries: 4},
+		},
+		{
+			cluster.Check{StartPeriod: time.Minute, Retries: 30},
+			cluster.Check{Patience: 2 * time.Minute, Timeout: time.Second, StartPeriod: time.Minute, Interval: 2 * time.Second, Retries: 30},
+		},
+		{
+			cluster.Check{Interval: time.Second, Timeout: time.Minute},
+			cluster.Check{Patience: 5 * time.Second, Timeout: time.Minute, StartPeriod: time.Second, Interval: time.Second, Retries: 4},
+		},
 	} {
-		want := cluster.Check{Command: []string{"ping"}, Patience: test.patience, Timeout: test.timeout}
+		want := test.want
+		want.Command = []string{"ping"}
 		if got, err := s.imageCheck("checked", test.overrides); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("with %+v: got %+v, %v; want %+v", test.overrides, got, err, want)
 		}

@@ -9,12 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
-	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 )
 
 // A World runs the programs of a [Startup].
@@ -46,7 +43,8 @@ type Startup struct {
 	unsettled map[string]string
 	unhealthy map[string]error // the last failure of each Check
 	restarts  map[cluster.Node]int
-	begun     bool // the cluster has started, so nodes are no longer restarted or checked
+	lastExit  map[cluster.Node]string // the status before the last of those restarts
+	begun     bool                    // the cluster has started, so nodes are no longer restarted or checked
 }
 
 // A milestone is what others wait for.
@@ -60,6 +58,7 @@ func NewStartup(spec cluster.Spec, world World) *Startup {
 	s := &Startup{
 		spec: spec, world: world, reached: map[milestone]chan struct{}{},
 		unsettled: map[string]string{}, unhealthy: map[string]error{}, restarts: map[cluster.Node]int{},
+		lastExit: map[cluster.Node]string{},
 	}
 	s.life, s.end = context.WithCancelCause(context.Background())
 	return s
@@ -102,36 +101,6 @@ func (s *Startup) reach(m milestone) bool {
 func (s *Startup) StartCompanions() {
 	for _, name := range slices.Sorted(maps.Keys(s.spec.Services.Companions)) {
 		s.running.Go(func() { s.accompany(name) })
-	}
-}
-
-// accompany runs a companion, once it may, until it completes or has used up its restarts.
-func (s *Startup) accompany(name string) {
-	if s.Await(s.life, name) != nil { // which has been reported
-		return
-	}
-	defer s.settle(name)
-	for start := 1; ; start++ {
-		var stable *time.Timer
-		failure, exited := s.world.RunCompanion(s.life, name, start, func() {
-			s.Started(name)
-			stable = time.AfterFunc(stableAfter, func() { s.settle(name) })
-		})
-		if stable != nil {
-			stable.Stop()
-		}
-		switch {
-		case failure == "":
-			s.reach(milestone{name, cluster.Completed})
-			return
-		case !exited || s.hasReached(milestone{name, cluster.Healthy}) || start > s.spec.Services.Restarts[name]:
-			s.abandon(name, failure+afterRestarts(start-1))
-			return
-		}
-		s.restarting(name, failure, start)
-		if !concurrently.Sleep(s.life, runpolicy.Backoff(start)) {
-			return
-		}
 	}
 }
 

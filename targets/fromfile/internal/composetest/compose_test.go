@@ -126,8 +126,8 @@ volumes: {results: {}, own: {}}
 				Container: cluster.Container{Files: map[string][]byte{"/etc/keys/": nil, "/etc/keys/a/": nil, "/etc/keys/a/key": []byte("secret")}, Image: "tool", Only: true, Volumes: map[string]string{"/out": "results", "/own": "own"}}},
 		},
 		Checks: map[string]cluster.Check{
-			"n1":    {Command: []string{"/bin/sh", "-c", "serves"}, Patience: 7 * time.Second},
-			"front": {Command: []string{"ping", "db"}, Patience: 90 * time.Second},
+			"n1":    {Command: []string{"/bin/sh", "-c", "serves"}, Patience: 7 * time.Second, StartPeriod: 2 * time.Second, Interval: time.Second, Retries: 5},
+			"front": {Command: []string{"ping", "db"}, Patience: 90 * time.Second, Interval: 30 * time.Second, Retries: 3},
 		},
 		After: map[string]map[string]cluster.Stage{"n1": {"setup": cluster.Completed, "front": cluster.Started}, "guard": {"n1": cluster.Healthy}},
 	}
@@ -225,8 +225,8 @@ secrets: {s: {environment: PATH}}
 		"compose: ignored in db1, db2: configs and secrets: files are owned by root and world-readable",
 		"compose: ignored in db1: cpus: this resource limit or priority is not applied",
 		"compose: ignored in db2: deploy.resources.limits: only the memory limit is applied",
-		"compose: ignored in db2: scale: only one container runs; define a separate service for each node",
 		"compose: ignored in db1, db2: volumes: external volumes and volumes with driver_opts start empty",
+		"compose: db2 runs in 1 container instead of 3; list it among the nodes once for each replica",
 		"compose: ignored in db1: the static address 10.0.0.2: its network declares no subnet that contains it",
 		"compose: ignored in db2: the static address 10.0.0.2: its network declares no subnet that contains it",
 	}, target.Notes); diff != "" {

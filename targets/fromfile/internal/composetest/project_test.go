@@ -2,6 +2,7 @@ package compose_test
 
 import (
 	"maps"
+	"math"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -179,8 +180,9 @@ func TestComposeRestartsAndChecks(t *testing.T) {
   few: {image: tool, restart: "on-failure:3", healthcheck: {test: [CMD, slow], timeout: 2m}}
   swarm: {image: tool, deploy: {restart_policy: {condition: on-failure, max_attempts: 1000}}}
   never: {image: tool, restart: "no"}`)
-	checkEqual(t, map[string]int{"n1": 10, "init": 60, "few": 3, "swarm": 60}, target.Services.Restarts)
-	checkEqual(t, map[string]cluster.Check{"n1": {}, "few": {Command: []string{"slow"}, Patience: 90 * time.Second, Timeout: 2 * time.Minute}}, target.Services.Checks)
+	checkEqual(t, map[string]int{"n1": math.MaxInt32, "init": math.MaxInt32, "few": 3, "swarm": 1000}, target.Services.Restarts)
+	slow := cluster.Check{Command: []string{"slow"}, Patience: 90 * time.Second, Timeout: 2 * time.Minute, Interval: 30 * time.Second, Retries: 3}
+	checkEqual(t, map[string]cluster.Check{"n1": {}, "few": slow}, target.Services.Checks)
 	checkEqual(t, []string{"primary"}, withoutDefaultNames(target.Services).Hosts["n1"].Aliases)
 }
 
