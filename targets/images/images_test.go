@@ -34,7 +34,8 @@ func TestEquivalentsRun(t *testing.T) {
 		want    string
 	}{
 		{image: "redis:7", execute: []string{"redis-cli", "-h", "127.0.0.1", "ping"}, want: "PONG"},
-		{image: "redis:7", execute: []string{"sh", "-c", `redis-cli -h "$HOSTNAME" ping`}, want: "PONG"}, // names resolve, strangers are welcome
+		{image: "redis:7", execute: []string{"sh", "-c", `redis-cli -h "$HOSTNAME" ping`}, want: "PONG"},                          // names resolve, strangers are welcome
+		{image: "redis:7", execute: []string{"sh", "-c", "cat /proc/net/tcp* | awk '{print $2}' | grep -i :18eb"}, want: ":18EB"}, // as wait.ForListeningPort does
 		{image: "redis:7", command: []string{"redis-sentinel", "--version"}, want: "Redis server v="},
 		{image: "quay.io/coreos/etcd:v3.5.21", command: []string{"cat", "/etc/rashomon-packages"}, want: "etcd-server\t3.4."},
 		{image: "quay.io/coreos/etcd:v3.5.21", execute: []string{"etcdctl", "endpoint", "health"}, want: "is healthy"},
