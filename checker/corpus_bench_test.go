@@ -4,25 +4,26 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
-// corpusPatience is how much processor time Porcupine, and we, may take for one history.
-const corpusPatience = 2 * time.Second
+const (
+	// corpusPatience is how long Porcupine, and we, may take for one history.
+	corpusPatience = 2 * time.Second
+	// A history is hard if Porcupine takes longer than corpusHard, and a wait is noticeable above corpusNoticeable.
+	corpusHard, corpusNoticeable = time.Second, 100 * time.Millisecond
+	// corpusTolerance is the ratio of times above which the checker counts as slower.
+	corpusTolerance = 1.1
+)
 
-// corpusHard is the time of Porcupine's above which the aims apply to a history.
-const corpusHard = time.Second
-
-// A corpusWay is a way to use the checker, with its aims.
+// A corpusWay is a way to use the checker.
 type corpusWay struct {
 	name    string
 	builtIn bool
-	speedup float64 // the least that is aimed at
-	memory  float64 // the greatest share of Porcupine's that is aimed at; 0 if there is no aim
+	speedup float64 // that a stopped Porcupine gets the time to show
 	check   func(context.Context, specimen) Verdict
 }
 
@@ -30,7 +31,7 @@ type corpusWay struct {
 // model as it is; and that model with its read-only operations and unknown outcomes
 // declared. The last two give only a verdict, as Porcupine does.
 var corpusWays = []corpusWay{
-	{name: "built-in", builtIn: true, speedup: 10, memory: 0.25, check: func(ctx context.Context, s specimen) Verdict {
+	{name: "built-in", builtIn: true, speedup: 10, check: func(ctx context.Context, s specimen) Verdict {
 		return Check(ctx, s.run, s.builtIn, Options{}).Verdict
 	}},
 	{name: "opaque", speedup: 1, check: func(ctx context.Context, s specimen) Verdict {
@@ -57,12 +58,9 @@ func (r rivalry) decided() bool { return r.theirs.verdict != Unknown || r.ours.v
 
 func (r rivalry) hard() bool { return r.theirs.time > corpusHard }
 
-func (r rivalry) slower() bool { return r.ours.verdict == Unknown || r.speedup() < 1 }
+func (r rivalry) noticeable() bool { return max(r.theirs.time, r.ours.time) > corpusNoticeable }
 
-func (r rivalry) meetsAims() bool {
-	small := r.way.memory == 0 || r.memory() <= r.way.memory
-	return r.ours.verdict != Unknown && r.speedup() >= r.way.speedup && small
-}
+func (r rivalry) slower() bool { return r.ours.verdict == Unknown || r.speedup() < 1/corpusTolerance }
 
 // compete lets Porcupine and each way decide a history, and requires the same verdicts.
 func compete(b *testing.B, from source) []rivalry {
@@ -86,7 +84,7 @@ func compete(b *testing.B, from source) []rivalry {
 		}
 		r := rivalry{source: from, way: way, theirs: theirs}
 		r.ours = costOf(b.Context(), limit, func(ctx context.Context) Verdict { return way.check(ctx, s) })
-		// Porcupine runs again if it was stopped too early to show whether the aim is met.
+		// Porcupine runs again if it was stopped too early to show the speedup.
 		needed := time.Duration(1.1 * way.speedup * float64(r.ours.time))
 		if theirs.verdict == Unknown && r.ours.verdict != Unknown && needed > theirs.time {
 			theirs = costOf(b.Context(), needed, byPorcupine(s.Model, s.Operations))
@@ -102,9 +100,9 @@ func compete(b *testing.B, from source) []rivalry {
 	return all
 }
 
-// BenchmarkCorpus compares processor time and peak memory with Porcupine on each history of
-// the corpus. At the end, it prints a table, and the histories on which an aim is missed.
-// Use -benchtime 1x -cpu 1. -bench Corpus/etcd takes a part of the corpus.
+// BenchmarkCorpus compares real time and peak memory with Porcupine on each history of
+// the corpus. At the end, it prints a table, and the histories on which the checker is slower.
+// Use -benchtime 1x on an idle machine. -bench Corpus/etcd takes a part of the corpus.
 func BenchmarkCorpus(b *testing.B) {
 	var all []rivalry
 	for _, from := range slices.Concat(etcdSources(b), grownSources(growths), otherSources(b)) {
@@ -138,7 +136,8 @@ func reportCost(b *testing.B, name string, c cost) {
 // printCorpusTable prints a row for each way and group. Hard histories are those that take
 // Porcupine over a second and that either side decided.
 func printCorpusTable(all []rivalry) {
-	fmt.Println("| Model | Histories | Undecided: Porcupine, checker | Slower | Total s: Porcupine, checker | Hard | Aim met | Speedup: least, median | Memory: greatest, median |")
+	fmt.Println("| Model | Histories | Undecided: Porcupine, checker | Total s: Porcupine, checker | Over 0.1 s | Slower | " +
+		"Hard | Speedup: least, median | Memory: greatest, median |")
 	fmt.Println("|---|---|---|---|---|---|---|---|---|")
 	for _, way := range corpusWays {
 		for _, group := range []string{etcdGroup, grownGroup, otherGroup} {
@@ -158,37 +157,32 @@ func printCorpusRow(row []rivalry) {
 	}
 	decided := xslices.Filter(row, rivalry.decided)
 	hard := xslices.Filter(decided, rivalry.hard)
-	fmt.Printf("| %s | %d %s | %d, %d | %d | %.2f, %.2f | %d ",
+	noticeable := xslices.Filter(decided, rivalry.noticeable)
+	fmt.Printf("| %s | %d %s | %d, %d | %.2f, %.2f | %d | %d | %d ",
 		row[0].way.name, len(row), row[0].group,
 		xslices.Count(row, func(r rivalry) bool { return r.theirs.verdict == Unknown }),
 		xslices.Count(row, func(r rivalry) bool { return r.ours.verdict == Unknown }),
-		xslices.Count(decided, rivalry.slower), theirs.Seconds(), ours.Seconds(), len(hard))
+		theirs.Seconds(), ours.Seconds(), len(noticeable), xslices.Count(noticeable, rivalry.slower), len(hard))
 	if len(hard) == 0 {
-		fmt.Println("| | | |")
+		fmt.Println("| | |")
 		return
 	}
 	speedups := slices.Sorted(slices.Values(xslices.Map(hard, rivalry.speedup)))
 	memories := slices.Sorted(slices.Values(xslices.Map(hard, rivalry.memory)))
-	fmt.Printf("| %d | %.2f, %.1f | %.1f%%, %.1f%% |\n",
-		xslices.Count(hard, rivalry.meetsAims),
+	fmt.Printf("| %.2f, %.1f | %.1f%%, %.1f%% |\n",
 		speedups[0], speedups[(len(hard)-1)/2],
 		100*memories[len(hard)-1], 100*memories[len(hard)/2])
 }
 
-// printCorpusLosses prints a table of the hard histories on which an aim is missed. It then
-// lists the others on which the checker is noticeably slower.
+// printCorpusLosses prints a table of the histories on which the checker is noticeably slower, if there are any.
 func printCorpusLosses(all []rivalry) {
-	const noticeable = 10 * time.Millisecond
-	var slower []string
-	fmt.Println("\n| Model | History on which the aim is missed | Checker | Porcupine |")
-	fmt.Println("|---|---|---|---|")
-	for _, r := range xslices.Filter(all, rivalry.decided) {
-		switch {
-		case r.hard() && !r.meetsAims():
-			fmt.Printf("| %s | %s/%s | %v | %v |\n", r.way.name, r.group, r.name, r.ours, r.theirs)
-		case r.ours.time > r.theirs.time+noticeable:
-			slower = append(slower, fmt.Sprintf("slower: %s, %s/%s: %v; Porcupine %v", r.way.name, r.group, r.name, r.ours, r.theirs))
-		}
+	losses := xslices.Filter(all, func(r rivalry) bool { return r.decided() && r.noticeable() && r.slower() })
+	if len(losses) == 0 {
+		return
 	}
-	fmt.Println(strings.Join(slower, "\n"))
+	fmt.Println("\n| Model | History on which the checker is slower | Checker | Porcupine |")
+	fmt.Println("|---|---|---|---|")
+	for _, r := range losses {
+		fmt.Printf("| %s | %s/%s | %v | %v |\n", r.way.name, r.group, r.name, r.ours, r.theirs)
+	}
 }

@@ -17,7 +17,7 @@ import (
 // was stopped or gave up, and the figures are lower bounds.
 type cost struct {
 	verdict Verdict
-	time    time.Duration // of all processors
+	time    time.Duration // real time
 	bytes   int64         // peak growth of the resident set; 0 if the system does not report it
 }
 
@@ -33,14 +33,14 @@ func (c cost) milliseconds() float64 { return c.time.Seconds() * 1000 }
 
 func (c cost) mebibytes() float64 { return float64(c.bytes) / (1 << 20) }
 
-// A fast check is repeated up to costRepeats times, until it has taken costRepeatFor in total.
+// A check that decides is repeated up to costRepeats times, until it has taken costRepeatFor in total.
 const (
 	costRepeats   = 5
-	costRepeatFor = 50 * time.Millisecond
+	costRepeatFor = 2 * time.Second
 )
 
-// costOf measures a check, and cancels it after limit of processor time. The time is the
-// least of the repetitions, and the memory is that of the first.
+// costOf measures a check, and cancels it after a limit. The time is the least of the
+// repetitions, and the memory is that of the first.
 func costOf(ctx context.Context, limit time.Duration, check func(context.Context) Verdict) cost {
 	debug.FreeOSMemory()
 	before := resetPeak()
@@ -50,7 +50,8 @@ func costOf(ctx context.Context, limit time.Duration, check func(context.Context
 		c.bytes = max(peakResident()-before, int64(os.Getpagesize()))
 	}
 	total := c.time
-	for n := 1; n < costRepeats && total < costRepeatFor; n++ {
+	for n := 1; n < costRepeats && total < costRepeatFor && c.verdict != Unknown; n++ {
+		runtime.GC()
 		_, took := timeCheck(ctx, limit, check)
 		c.time = min(c.time, took)
 		total += took
@@ -58,25 +59,14 @@ func costOf(ctx context.Context, limit time.Duration, check func(context.Context
 	return c
 }
 
-// timeCheck runs a check once. The limit is on processor time, so that other processes do
-// not shorten it. The time that a cancelled check takes to return is not counted.
+// timeCheck runs a check once. The time that a cancelled check takes to return is not counted.
 func timeCheck(ctx context.Context, limit time.Duration, check func(context.Context) Verdict) (Verdict, time.Duration) {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	goroutines := runtime.NumGoroutine()
-	began := processorTime()
-	go func() {
-		for ticks := time.Tick(10 * time.Millisecond); processorTime()-began < limit; {
-			select {
-			case <-ticks:
-			case <-ctx.Done():
-				return
-			}
-		}
-		cancel()
-	}()
+	began := time.Now()
 	verdict := check(ctx)
-	took := processorTime() - began
+	took := time.Since(began)
 	if ctx.Err() != nil {
 		verdict, took = Unknown, limit
 	}
@@ -111,7 +101,7 @@ func peakResident() int64 {
 	return kibibytes << 10
 }
 
-// byPorcupine returns a check by plain Porcupine. Its own timeout is in real time, so the
+// byPorcupine returns a check by plain Porcupine. Its own timeout leaves goroutines running, so the
 // check stops it by refusing all further steps, and discards that verdict.
 func byPorcupine(model porcupine.Model, operations []porcupine.Operation) func(context.Context) Verdict {
 	return func(ctx context.Context) Verdict {

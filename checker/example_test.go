@@ -184,6 +184,11 @@ func ExampleCheckOperations() {
 	for _, o := range result.Violations[0].Witness {
 		fmt.Println("  ", o.Kind, o.Outcome)
 	}
+	state := stack.Init()
+	for _, o := range result.Orders[0] { // the longest valid order
+		_, state = stack.Step(state, o.Input, o.Output)
+	}
+	fmt.Println("the longest order leaves", state)
 	// Output:
 	// invalid
 	// no ordering explains p1's pop of "a" from 40 to 50, given 2 operations that had returned by then, regardless of the outcome of 1 pending operation.
@@ -191,6 +196,7 @@ func ExampleCheckOperations() {
 	//    push b ok
 	//    pop of "a" ok
 	//    push c info
+	// the longest order leaves abc
 }
 
 // A stream is told of events as they happen, and knows of a violation with the

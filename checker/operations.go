@@ -52,6 +52,8 @@ import (
 // model's DescribeOperation says of them, their times are Call and Return, and
 // those that were open have the outcome info.
 //
+// [Result.Orders] has the longest valid order of each partition.
+//
 // What states hold in memory is measured of a few, and estimated of the others.
 func CheckOperations(ctx context.Context, model porcupine.Model, operations []porcupine.Operation, options Options) Result {
 	return checkPartitions(ctx, model, len(operations), options, func() ([][]porcupine.Operation, error) {
@@ -93,12 +95,15 @@ func pairEvents(events []porcupine.Event) ([]porcupine.Operation, error) {
 			return nil, fmt.Errorf("event %d is a second call with Id %d; give each operation a unique Id", at, e.Id)
 		case e.Kind == porcupine.CallEvent:
 			open[e.Id] = len(operations)
-			operations = append(operations, porcupine.Operation{ClientId: e.ClientId, Input: e.Value, Call: int64(at), Return: -1})
+			operations = append(operations, porcupine.Operation{ClientId: e.ClientId, Input: e.Value, Call: int64(at), Return: -1, Metadata: e.Metadata})
 		case !known || i < 0:
 			return nil, fmt.Errorf("event %d is a return with Id %d, which has no pending call; each call must come first and return once", at, e.Id)
 		default:
 			open[e.Id] = -1
 			operations[i].Output, operations[i].Return = e.Value, int64(at)
+			if e.Metadata != nil { // Porcupine also prefers that of the return.
+				operations[i].Metadata = e.Metadata
+			}
 		}
 	}
 	for _, o := range operations {
@@ -121,8 +126,10 @@ func checkPartitions(ctx context.Context, model porcupine.Model, count int, opti
 	} else {
 		for i := range parts {
 			parts[i].ReadOnly, parts[i].Never = options.ReadOnly, options.Unknown
+			parts[i].WantsOrder = true
 		}
 		result.take(judgePartitions(ctx, parts, options, 0))
+		result.Orders = xslices.Map(parts, partition.longestOrder)
 	}
 	result.Violations = foremost(result.Violations)
 	if count == 0 {
@@ -141,6 +148,12 @@ type partition struct {
 	name  string       // for people
 	where string       // it is, for a sentence; empty if there is no other
 	run   *history.Run // whose operations they are; nil if they are none of a history
+
+	found []int // the longest valid order, once the partition has been checked
+}
+
+func (p partition) longestOrder() []porcupine.Operation {
+	return xslices.Map(p.found, func(i int) porcupine.Operation { return p.Operations[i] })
 }
 
 func partitionsOf(model porcupine.Model, engine Engine, split func() ([][]porcupine.Operation, error)) ([]partition, error) {
@@ -193,6 +206,7 @@ func judgePartitions(ctx context.Context, partitions []partition, options Option
 	answers := anymodel.Judge(ctx, problems, who, anymodel.Budget{Budget: budget, Witness: options.Budget.Witness, Others: others})
 	for i, answer := range answers {
 		p := &partitions[i]
+		p.found = answer.Order
 		if answer.ByPorcupine {
 			found.Decided(model.Porcupine, why, p.key)
 		} else {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/anishathalye/porcupine"
+
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
@@ -34,7 +36,7 @@ type Budget struct {
 	// MemoryBytes bounds the heap's growth while checking.
 	MemoryBytes uint64
 	// Witness is of Porcupine's models alone: once a partition is known to be invalid,
-	// the time for the other partitions, and after that again for witnesses. 0 is as
+	// the time for the other partitions, and after that again for witnesses and orders. 0 is as
 	// long as it took to know, and at least a second, or 20 s for the other keys of a
 	// ModelOf. If it is negative, the others are left unknown, and a witness is the whole
 	// partition.
@@ -170,6 +172,11 @@ type Result struct {
 	FirstViolation time.Duration `json:"first_violation_ns,omitempty"`
 	// Violations are ordered by time, and at most MaxViolations of them.
 	Violations []anomaly.Violation `json:"violations,omitempty"`
+	// Orders is set by CheckOperations and CheckEvents, and is not stored. For each partition, it has the caller's
+	// operations in the longest order that keeps real time and that the model accepts, starting from Init. If the partition is
+	// valid, that order has all of them, except that one of Options.Unknown may be missing. If the partition is undecided or
+	// Budget.Witness has run out, it is the longest that was found.
+	Orders [][]porcupine.Operation `json:"-"`
 	// Set is present for the set workload.
 	Set *counts.Set `json:"set,omitempty"`
 	// Counter, Queue, Lock, Bank, IDs and Log are present for the workloads of these

@@ -8,7 +8,8 @@
 // that of the model: one depth first, as Porcupine does, but in smaller steps
 // (search.NewDepthFirst); and one breadth first (search.NewGeneric). They take turns, and
 // leave Porcupine a processor. If one is idle, the first of them tries for half a
-// millisecond at once.
+// millisecond at once. Searches that hold much memory would slow Porcupine down even so,
+// and therefore rest half of the time while it runs.
 //
 // An order that one of the three finds is one. That there is none, Porcupine must say, or
 // both searches. If two contradict each other, there is no verdict. Who was stopped, or has
@@ -47,6 +48,8 @@ type Problem struct {
 	// Alike is of two operations the same comparable value if the model cannot tell
 	// them apart; nil if that is what == says of their inputs and outputs.
 	Alike func(input, output any) any
+	// WantsOrder asks for Answer.Order.
+	WantsOrder bool
 }
 
 // An Answer is what was found of a problem.
@@ -65,6 +68,8 @@ type Answer struct {
 	// ByPorcupine means that Porcupine reached the verdict. Searched means that a search found no order either:
 	// one beside Porcupine, or a second one.
 	ByPorcupine, Searched bool
+	// Order is the longest valid order that was found, as indices of Problem.Operations.
+	Order []int
 }
 
 // An Operation is one of a witness.
@@ -117,6 +122,12 @@ func Judge(ctx context.Context, problems []Problem, who Who, budget Budget) []An
 		}
 		answers[i].ByPorcupine, answers[i].Searched = o.byPorcupine, o.refuted >= 0
 	}
+	for i, o := range objects { // Orders get the time that the witnesses have left.
+		if o.WantsOrder {
+			o.findOrder(bounded, budget.MemoryBytes)
+			answers[i].Order = o.best.operations
+		}
+	}
 	return answers
 }
 
@@ -143,6 +154,7 @@ type object struct {
 	agreed  bool // both searches say so
 	// byPorcupine is as in Answer.
 	byPorcupine bool
+	best        ordering
 }
 
 func newObject(problem Problem) *object {
@@ -216,10 +228,19 @@ func (r *runner) step(state, input, output any) (after any, possible bool) {
 	if r.stopped == nil {
 		r.stopped = r.ctx.Err()
 	}
+	return r.take(state, input, output)
+}
+
+// take is step for a caller that watches the context.
+func (r *runner) take(state, input, output any) (after any, possible bool) {
 	if r.stopped != nil {
 		return nil, false
 	}
+	returned := false
 	defer func() {
+		if returned { // which is cheaper to know than that recover has nothing
+			return
+		}
 		if problem := recover(); problem != nil {
 			r.stopped = court.Reason(fmt.Sprintf("the model's Step panicked on %v -> %v in state %v: %v", input, output, state, problem))
 			after, possible = nil, false
@@ -231,7 +252,11 @@ func (r *runner) step(state, input, output any) (after any, possible bool) {
 		r.stopped = r.ctx.Err()
 		return nil, false
 	}
-	return after, possible && !r.incomparable(after)
+	returned = true
+	if possible && r.shallow {
+		possible = !r.incomparable(after)
+	}
+	return after, possible
 }
 
 // certain is step as Porcupine takes it: for it, all operations take effect. One of unknown
@@ -319,10 +344,11 @@ func (o *object) declared(operation int) bool {
 func (r *runner) answer(s *search.Search) search.Answer {
 	for !s.Run(r.ctx, math.MaxInt) {
 	}
-	if answer := s.Answer(); answer.Verdict != search.Invalid || r.stopped == nil {
-		return answer
+	answer := s.Answer()
+	if answer.Verdict == search.Invalid && r.stopped != nil {
+		return search.Answer{Err: r.stopped, Order: answer.Order}
 	}
-	return search.Answer{Err: r.stopped}
+	return answer
 }
 
 // classify numbers the operations so that equal numbers are of equal operations.

@@ -4,14 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"math"
 	"runtime"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/anishathalye/porcupine"
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/search"
@@ -30,20 +26,26 @@ type race struct {
 
 	court     *court.Memory
 	memory    *search.Memory
-	lent      int64        // bytes, by each side to the other once it is over
-	searching atomic.Int64 // searches that are not over
+	lent      int64         // bytes, by each side to the other once it is over
+	searching atomic.Int64  // searches that are not over
+	asked     chan struct{} // is closed when Porcupine is over
 }
 
-// headStart is how long Porcupine is left alone, which suffices for most histories: searches
-// beside it would share the processors' caches and the collector of memory with it.
-const headStart = 100 * time.Millisecond
+const (
+	// headStart is how long Porcupine is left alone. That suffices for most histories, which then cost nothing more.
+	headStart = 5 * time.Millisecond
+	// Searches that hold more than lightBytes take the processors' caches and the time of the garbage collector from Porcupine.
+	lightBytes = 8 << 20
+	// turnEffort is that of a few milliseconds, after which a search may rest.
+	turnEffort = 1 << 15
+)
 
 // compete decides objects. Porcupine is left alone for a while; it and the searches have half
 // of the memory each, and all of it once the others are over.
 func compete(outer context.Context, objects []*object, who Who, budget Budget, aloneFor time.Duration) {
 	ctx, cancel := context.WithCancelCause(outer)
 	defer cancel(nil)
-	r := &race{began: time.Now(), budget: budget, cancel: cancel, court: court.NewMemory(budget.MemoryBytes)}
+	r := &race{began: time.Now(), budget: budget, cancel: cancel, court: court.NewMemory(budget.MemoryBytes), asked: make(chan struct{})}
 	if who == All {
 		r.lent = int64(budget.MemoryBytes / 2)
 	}
@@ -62,12 +64,12 @@ func compete(outer context.Context, objects []*object, who Who, budget Budget, a
 			porcupines.Go(c.askPorcupine)
 		}
 	}
-	alone, asked := time.NewTimer(aloneFor), make(chan struct{})
+	alone := time.NewTimer(aloneFor)
 	defer alone.Stop()
 	go func() {
 		porcupines.Wait()
 		r.memory.Grow(r.lent)
-		close(asked)
+		close(r.asked)
 	}()
 	if who == All && len(objects) < runtime.GOMAXPROCS(0) {
 		for _, c := range r.contests {
@@ -75,10 +77,10 @@ func compete(outer context.Context, objects []*object, who Who, budget Budget, a
 		}
 	}
 	select {
-	case <-asked:
+	case <-r.asked:
 	case <-alone.C:
 	}
-	tasks := []court.Task{taken(asked)}
+	tasks := []court.Task{taken(r.asked)}
 	for _, c := range r.contests {
 		if who != Porcupine && c.ctx.Err() == nil {
 			tasks = append(tasks, &attempt{contest: c, found: &c.depth, begin: search.NewDepthFirst[any]})
@@ -113,10 +115,14 @@ type contest struct {
 
 	mu                        sync.Mutex
 	porcupine, depth, breadth search.Answer
+
+	complete []int // the order that Porcupine has found, if any
 }
 
 func (c *contest) askPorcupine() {
-	c.note(&c.porcupine, c.runner(c.ctx).whole(c.race.court))
+	answer, order := c.runner(c.ctx).whole(c.race.court)
+	c.complete = order
+	c.note(&c.porcupine, answer)
 }
 
 // quickEffort is that of half a millisecond.
@@ -152,7 +158,10 @@ func (a *attempt) Run(_ context.Context, effort int) (over bool) {
 		model := a.runner.knowing()
 		a.search = a.begin(model, a.spans, a.race.memory)
 	}
-	if !a.search.Run(a.ctx, effort) {
+	for ; !over && effort > 0; effort -= turnEffort {
+		over = a.turn(min(effort, turnEffort))
+	}
+	if !over {
 		return false
 	}
 	a.note(a.found, a.runner.answer(a.search))
@@ -160,6 +169,22 @@ func (a *attempt) Run(_ context.Context, effort int) (over bool) {
 		a.race.court.Release(a.race.lent)
 	}
 	return true
+}
+
+// turn runs the search, and reports whether it is over. One that hinders Porcupine then rests for as long as that took.
+func (a *attempt) turn(effort int) (over bool) {
+	began := time.Now()
+	if a.search.Run(a.ctx, effort) {
+		return true
+	}
+	if a.search.Bytes() > lightBytes {
+		select {
+		case <-time.After(time.Since(began)):
+		case <-a.race.asked:
+		case <-a.ctx.Done():
+		}
+	}
+	return false
 }
 
 // note enters what one of them found, which may decide the object.
@@ -213,6 +238,10 @@ func (r *race) hurry() {
 // conclude says why nothing was decided, if so, and where the searches found no order.
 func (c *contest) conclude(ended error) {
 	c.byPorcupine = c.verdict != search.Unknown && c.porcupine.Verdict == c.verdict
+	if c.porcupine.Verdict == search.Valid {
+		c.best = ordering{c.complete, true}
+	}
+	c.noteOrder(c.depth)
 	for _, answer := range []search.Answer{c.breadth, c.depth} {
 		if answer.Verdict == search.Invalid {
 			c.agreed = answer.Step == c.refuted
@@ -231,37 +260,4 @@ func (c *contest) conclude(ended error) {
 // reasonIn is the first that is a court.Reason.
 func reasonIn(all ...error) error {
 	return xslices.Find(all, func(err error) bool { return errors.As(err, new(court.Reason)) })
-}
-
-// whole asks Porcupine about all operations, as they are.
-func (r *runner) whole(memory *court.Memory) search.Answer {
-	initial := r.model.Init()
-	if r.incomparable(initial) {
-		return search.Answer{Err: r.stopped}
-	}
-	model := porcupine.Model{
-		Init: func() any { return initial },
-		StepContext: func(_ context.Context, state, input, output any) (bool, any) {
-			after, possible := r.certain(state, input, output)
-			return possible, after
-		},
-		Equal: r.model.Equal, Hash: r.model.Hash,
-	}
-	operations := r.Operations
-	if r.Never != nil {
-		operations = slices.Clone(operations)
-		for i := range operations {
-			if r.Never(operations[i].Output) {
-				operations[i].Return = math.MaxInt64
-			}
-		}
-	}
-	explained, err := court.Ask(r.ctx, memory, model, operations, r.sizes.Estimate)
-	switch err = cmp.Or(err, r.stopped); {
-	case err != nil:
-		return search.Answer{Err: err}
-	case explained:
-		return search.Answer{Verdict: search.Valid}
-	}
-	return search.Answer{Verdict: search.Invalid}
 }

@@ -37,7 +37,8 @@ func (o *object) witness(ctx context.Context, bytes uint64) Answer {
 	}
 	best, shortest := whole, false
 	if o.refuted < 0 {
-		if answer := whole.depthFirst(ctx, search.NewMemory(bytes)); answer.Verdict == search.Invalid {
+		answer := whole.depthFirst(ctx, search.NewMemory(bytes))
+		if o.noteOrder(answer); answer.Verdict == search.Invalid {
 			o.refuted = answer.Step
 		}
 	}

@@ -75,7 +75,30 @@ type depthPass[S any] struct {
 	frames   []frame[S] // those that led to trying
 	trying   frame[S]   // from which candidates are tried now
 	seen     seen[S]
+	longest  longestTrail
 }
+
+// A longestTrail keeps a copy of the trail that had the most operations that return.
+type longestTrail struct {
+	operations []int32
+	length     int // of those that return
+	present    int // the same for the trail
+	shared     int // how many operations at its start the trail still has
+}
+
+// update copies what the trail does not share, if that has become longer.
+func (l *longestTrail) update(trail []effect) {
+	if l.present <= l.length {
+		return
+	}
+	l.operations = l.operations[:l.shared]
+	for _, e := range trail[l.shared:] {
+		l.operations = append(l.operations, e.operation)
+	}
+	l.length, l.shared = l.present, len(trail)
+}
+
+func (p *depthPass[S]) longestOrder() []int32 { return p.longest.operations }
 
 // An effect is an operation's, and where the front was before it.
 type effect struct{ operation, front int32 }
@@ -180,6 +203,8 @@ func (p *depthPass[S]) take(i int32) {
 		return
 	}
 	p.remove(i)
+	p.longest.present++
+	p.longest.update(p.trail)
 	// No other operation has the bit of the one at the front before the front has
 	// moved on.
 	for p.front < len(p.returns) && p.happened.has(p.slots[p.returns[p.front]]) {
@@ -201,8 +226,10 @@ func (p *depthPass[S]) backTo(f frame[S]) {
 		p.happened.unset(p.slots[last.operation])
 		if p.operations[last.operation].Ret != Never {
 			p.restore(last.operation)
+			p.longest.present--
 		}
 	}
+	p.longest.shared = min(p.longest.shared, len(p.trail))
 	p.state = f.state
 }
 

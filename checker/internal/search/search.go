@@ -61,6 +61,9 @@ type Answer struct {
 	// Width is that of the last pass: how many configurations it kept, of each
 	// value if they are a register's.
 	Width int
+	// Order is the longest valid order that a depth-first search has found, as indices of operations. Those of unknown
+	// outcome do not count for its length. Unless the verdict is Unknown, there is no longer one.
+	Order []int32
 }
 
 // ErrMemory means that a search would have outgrown its memory.
@@ -150,6 +153,9 @@ func (s *Search) Run(ctx context.Context, effort int) (over bool) {
 	return s.pass == nil
 }
 
+// Bytes returns how much of its memory the search holds.
+func (s *Search) Bytes() int { return s.held }
+
 // Stop ends a search that is not over, and gives back its memory.
 func (s *Search) Stop() {
 	if s.pass != nil {
@@ -158,6 +164,9 @@ func (s *Search) Stop() {
 }
 
 func (s *Search) finish(answer Answer) {
+	if ordering, ok := s.pass.(interface{ longestOrder() []int32 }); ok {
+		answer.Order = ordering.longestOrder()
+	}
 	s.memory.give(s.held)
 	s.pass, s.held, s.answer = nil, 0, answer
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"reflect"
 	"runtime"
 	"testing"
 	"time"
@@ -111,7 +112,7 @@ func TestSlices(t *testing.T) {
 		search := NewRegister(steps, NewMemory(1<<30))
 		for !search.Run(t.Context(), 1) {
 		}
-		if got := search.Answer(); got != want {
+		if got := search.Answer(); !reflect.DeepEqual(got, want) {
 			t.Fatalf("seed %d: %s, but at once %s", seed, got, want)
 		}
 	}
