@@ -127,9 +127,10 @@ var processEdits = slices.Concat(systemEdits, []edit{
 	prologue("net/http/transport.go", "func (t *Transport) roundTrip(req *Request) (_ *Response, err error)", "t = t.simOwn()"),
 	prologue("net/http/transport.go", "func (t *Transport) CloseIdleConnections()", "t = t.simOwn()"),
 
-	// Virtual time passes while a goroutine waits for a global signal.
+	// Virtual time passes while a goroutine waits for a global signal, or for a context.
 	epilogue("runtime/chan.go", "	reason := waitReasonChanReceive", "if c.signal && gp.bubble != nil { reason = waitReasonSynctestChanReceive }"),
 	{"runtime/select.go", "			allSynctest = false\n", "			allSynctest = allSynctest && cas.c.signal\n"},
+	{"context/context.go", "		d = make(chan struct{})\n", "		d = simDoneChannel()\n"},
 
 	// Nothing else that belongs to the real process affects a node.
 	epilogue("runtime/synctest.go", "beginTurns(gp)", "simBubbles++; defer func() { simBubbles-- }()"),

@@ -1,0 +1,6 @@
+package context
+
+import _ "unsafe"
+
+//go:linkname simDoneChannel runtime.simDoneChannel
+func simDoneChannel() chan struct{}
