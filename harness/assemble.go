@@ -21,7 +21,7 @@ import (
 func (r *run) assemble() {
 	t, target := r.trial, &r.trial.Target
 	r.evidence = &evidence.Collector{
-		Members: r.members, Recorder: r.recorder, Guard: r.guard, Logf: t.tell, Secrets: t.secrets,
+		Members: r.members, Recorder: r.recorder, Guard: r.guard, Logf: t.tell,
 		Dir: t.Dir, Files: r.files, Virtual: t.isVirtual(), Shared: t.isShared(), HarmsDisks: t.harmsDisks,
 		LogFiles: target.LogFiles, IgnoreLogs: target.IgnoreLogs,
 		ReplicatedFiles: target.ReplicatedLog.Files, ReadReplicated: target.ReplicatedLog.Read, Logbook: evidence.NewLogbook(),
@@ -63,7 +63,7 @@ func (r *run) assembleLoad(sessions []*clientload.Session) {
 	t := r.trial
 	r.pacer = &faultPacer{trial: t, measured: r.measured}
 	config := clientload.Config{
-		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate, Secrets: t.secrets,
+		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate,
 		Calibration: pacing.NewCalibration(t.Timeout, t.Rate, history.Derived{Timeout: t.automatic.timeout, Rate: t.automatic.rate}),
 		Workload:    t.Workload.Name(), Kinds: t.kinds, KeyPrefix: t.keyPrefix, LeaderOnly: t.Target.LeaderOnly,
 		Roles:      t.layout.Roles,

@@ -9,11 +9,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 )
 
 // A course records how far a trial has come, and says why it cannot go on.
 type course struct {
-	recorder *history.Recorder
+	recorder *recording.Recorder
 	load     *clientload.Load
 	logf     func(format string, arguments ...any)
 	partial  func(error) error // adds where the unfinished run is

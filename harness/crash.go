@@ -97,7 +97,7 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		return
 	}
 	event := history.Event{Type: history.Crash, Nodes: []string{node}, Role: w.trial.layout.Roles[node], Detail: status}
-	event.Reason = w.trial.secrets.Mask(stacks.WithoutArguments(strings.Join(told, "\n")))
+	event.Reason = stacks.WithoutArguments(strings.Join(told, "\n"))
 	w.supervise(&event)
 	if layout := w.trial.layout; layout.IsDependency(node) && !layout.IsDriver(node) && !mayBeAllowed(event) {
 		last := w.trial.secrets.Mask(strings.Join(append([]string{status}, told...), " | "))

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
@@ -20,7 +20,7 @@ type earlyEnd struct {
 }
 
 // watchForEarlyEnd must be called before the load starts.
-func (d *deployment) watchForEarlyEnd(ctx context.Context, recorder *history.Recorder) *earlyEnd {
+func (d *deployment) watchForEarlyEnd(ctx context.Context, recorder *recording.Recorder) *earlyEnd {
 	t := d.trial
 	clean, end := context.WithCancelCause(ctx)
 	e := &earlyEnd{clean: clean, stops: []func(){func() { end(nil) }}}

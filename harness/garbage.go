@@ -7,11 +7,12 @@ import (
 	"runtime/debug"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 )
 
 // A deterministic process collects garbage only when its world says so, or at its memory limit.
 const (
-	// largeHistory is the file size in bytes above which checking and reporting leave too much garbage for that.
+	// largeHistory is the size in bytes of the operations and events above which checking and reporting leave too much garbage for that.
 	largeHistory = 2 << 20
 	// The garbage collector's target is then 200 %, and falls to garbagePercent as the history grows.
 	garbagePercent = 30
@@ -46,7 +47,7 @@ func watchGarbage(deterministic bool) (_ garbageWatch, restore func()) {
 
 // endDeterminism is called when the rest of the trial cannot change the history. It records whether a
 // collection may have changed it, and turns the garbage collector on if the history is large.
-func (g garbageWatch) endDeterminism(recorder *history.Recorder, files string, logf func(string, ...any)) {
+func (g garbageWatch) endDeterminism(recorder *recording.Recorder, files string, logf func(string, ...any)) {
 	if !g.scheduled {
 		return
 	}
@@ -54,7 +55,13 @@ func (g garbageWatch) endDeterminism(recorder *history.Recorder, files string, l
 		logf("%s", notRepeatable)
 		recorder.Event(history.Event{Type: history.Trouble, Reason: notRepeatable})
 	}
-	if info, err := os.Stat(filepath.Join(files, history.HistoryFile)); err == nil && info.Size() > largeHistory {
-		debug.SetGCPercent(max(garbagePercent, int(200*largeHistory/info.Size())))
+	var size int64
+	for _, name := range []string{history.HistoryFile, history.NemesisFile} {
+		if info, err := os.Stat(filepath.Join(files, name)); err == nil {
+			size += info.Size()
+		}
+	}
+	if size > largeHistory {
+		debug.SetGCPercent(max(garbagePercent, int(200*largeHistory/size)))
 	}
 }

@@ -37,7 +37,7 @@ const (
 type resolver struct{ trialPlan }
 
 func newResolver(trial Trial, args caller.Args) *resolver {
-	return &resolver{trialPlan{Trial: trial, args: args, policy: policy.Of(trial.Target.Claim), secrets: new(secrets.Set)}}
+	return &resolver{trialPlan{Trial: trial, args: args, policy: policy.Of(trial.Target.Claim), secrets: cmp.Or(args.Secrets, new(secrets.Set))}}
 }
 
 // resolve fills in the defaults of a trial, and refuses one that cannot be run.

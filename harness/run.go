@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
@@ -35,7 +36,7 @@ type run struct {
 	// Set by record.
 	drivers  *driverLoad // nil if the target has none
 	meter    *coverage.Meter
-	recorder *history.Recorder
+	recorder *recording.Recorder
 
 	// Set by assemble.
 	evidence *evidence.Collector
@@ -70,7 +71,7 @@ func (r *run) record(ctx context.Context) (err error) {
 		metered, _ = cluster.As[cluster.Metered](r.members.Cluster)
 	}
 	r.meter = coverage.Start(ctx, metered, t.tell)
-	if r.recorder, err = history.NewRecorder(r.files); err != nil {
+	if r.recorder, err = recording.New(r.files, t.secrets); err != nil {
 		for _, opened := range sessions {
 			if opened != nil {
 				opened.Close()
@@ -113,6 +114,9 @@ func (r *run) collect(ctx context.Context) error {
 	var stacks evidence.Stacks
 	if r.replicas.seemToHang(ctx) {
 		stacks = r.saveStacks(ctx)
+	}
+	if s, ok := t.Nemesis.(scenario); ok {
+		s.End(ctx)
 	}
 	uncollected := collectAssertions(ctx, r.members, t.Target.Services)
 	r.evidence.EndWriting(ctx)

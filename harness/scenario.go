@@ -20,6 +20,8 @@ import (
 type scenario interface {
 	// PlayWith replaces Play. It returns with everything healed.
 	PlayWith(context.Context, Stage, drivers.Controls) error
+	// End is called before the cluster stops. Until then, a goroutine that the function has left behind can fail the trial.
+	End(context.Context)
 	// Load returns the source of the workers' operations in a new trial of the workload.
 	Load(Workload, drivers.OwnWrites) Workload
 	// Idles reports whether the workers, of which there is then one at each node, issue nothing during the steps.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 )
 
@@ -28,7 +29,7 @@ func lastRefusal(c cluster.Cluster, node cluster.Node) string {
 
 // recordUntested records what the cluster's limits have kept the trial from testing. The checker turns these events,
 // which name neither a fault nor a node, into caveats.
-func recordUntested(c cluster.Cluster, recorder *history.Recorder) {
+func recordUntested(c cluster.Cluster, recorder *recording.Recorder) {
 	if limited, ok := cluster.As[limitedCluster](c); ok {
 		for _, what := range limited.Untested() {
 			recorder.Event(history.Event{Type: history.Trouble, Reason: what})
@@ -45,7 +46,7 @@ func fatalRefusal(c cluster.Cluster, node cluster.Node, ready time.Time) string 
 }
 
 // writeDeviations stores where the cluster has behaved unlike Linux, so that a failure can name it.
-func writeDeviations(c cluster.Cluster, recorder *history.Recorder, dir string) error {
+func writeDeviations(c cluster.Cluster, recorder *recording.Recorder, dir string) error {
 	if limited, ok := cluster.As[limitedCluster](c); ok {
 		return limited.Deviations().Write(filepath.Join(dir, history.LogsDir), time.Now().Add(-recorder.Now()))
 	}

@@ -64,6 +64,7 @@ type orders struct {
 	lock      chan struct{} // guards the rest; unlike a mutex, it lets virtual time pass
 	current   *round        // nil if no fault has been ordered since the last Heal
 	lastFault int
+	ordered   int // faults so far
 }
 
 // A round is a player that takes orders.
@@ -134,7 +135,10 @@ func (o *orders) deal(p pick) (fault, error) {
 		stage.Leaders = nil // so that no query delays the fault
 	}
 	decks, skipped := Schedule{picks: []pick{p}}.decks(nodes, layoutOf(o.ctx, stage))
+	o.ordered++
 	switch {
+	case o.ordered > maxFaults:
+		return fault{}, fmt.Errorf("a scenario may inject at most %d faults", maxFaults)
 	case p.Every != 0:
 		return fault{}, errors.New("a step injects one fault, so every= does not apply")
 	case p.family.row().NeedsSavedDisks && o.unsaved != nil:

@@ -80,7 +80,8 @@ func (s System) scenarioTrial(t testing.TB, steps func(*Scenario)) (harness.Tria
 // function must wait. A step takes a node by its name, such as "n1", or all nodes of a role by the name of that.
 //
 // A Scenario is also a [testing.TB], to be passed to assertions such as those of testify. A failed one is a violation. Its
-// Context ends with the function, and its Cleanup functions are called then.
+// Context ends with the function, and its Cleanup functions are called then. An assertion that fails later, in a goroutine
+// for which the function has not waited, still counts while the cluster runs.
 //
 // A step that cannot be taken, such as a fault that the world does not have, ends the function and fails the test.
 type Scenario struct {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
 )
@@ -28,11 +29,11 @@ func Foreground(ctx context.Context, binary Binary, trial any, dir string, stdou
 	}
 	result, err := p.try(Order{Trial: encoded, Dir: dir}, math.MaxInt64)
 	lines.flush()
-	printed := p.answer.Bytes()
-	if end := bytes.LastIndex(printed, []byte(answerStart)); end >= 0 {
+	printed, _ := p.printed()
+	if end := strings.LastIndex(printed, answerStart); end >= 0 {
 		printed = printed[:end]
 	}
-	_, _ = stdout.Write(printed) // The result does not depend on it.
+	_, _ = io.WriteString(stdout, printed) // The result does not depend on it.
 	return result, err
 }
 

@@ -2,6 +2,7 @@ package pool
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,6 +21,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/execution/testlog"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
@@ -135,7 +137,8 @@ func (p *process) try(o Order, limit time.Duration) (checker.Result, error) {
 	defer late.Stop()
 	ended := p.command.Wait()
 	a, answered := findAnswer(p.answer.Bytes())
-	if err := testlog.Save(o.Dir, p.answer.String(), p.said.String(), p.withoutTrial); err != nil {
+	stdout, stderr := p.printed()
+	if err := testlog.Save(o.Dir, stdout, stderr, p.withoutTrial); err != nil {
 		return a.Result, err
 	}
 	if answered {
@@ -144,10 +147,7 @@ func (p *process) try(o Order, limit time.Duration) (checker.Result, error) {
 		}
 		return a.Result, nil
 	}
-	if p.said.Len() == 0 { // a test binary reports failures on its standard output
-		p.said.Write(p.answer.Bytes())
-	}
-	said := p.said.String()
+	said := cmp.Or(stderr, stdout[:min(len(stdout), saidLimit)]) // a test binary reports failures on its standard output
 	death := &Death{Status: p.command.ProcessState.String(), Words: lastWords(said), OfNode: nodePanicked(said)}
 	if told != nil && ended == nil {
 		death.Words = told.Error()
@@ -160,6 +160,12 @@ func (p *process) try(o Order, limit time.Duration) (checker.Result, error) {
 		return a.Result, err
 	}
 	return a.Result, death
+}
+
+// printed returns the output of a process that has ended, with the secrets of its trial masked.
+func (p *process) printed() (stdout, stderr string) {
+	set, stdout := secrets.Announced(p.answer.String())
+	return set.Mask(stdout), set.Mask(p.said.String())
 }
 
 var why = regexp.MustCompile(`(?m)^(panic|fatal error|runtime|SIG[A-Z]+): .*$`)

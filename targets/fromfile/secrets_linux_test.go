@@ -2,8 +2,6 @@ package fromfile
 
 import (
 	"fmt"
-	"io/fs"
-	"os"
 	"strings"
 	"testing"
 
@@ -32,19 +30,8 @@ client:
 	if err != nil || result.AsClaimed != checker.NotAsClaimed {
 		t.Fatalf("the forbidden line gives %v, %v", result.AsClaimed, err)
 	}
-	texts := map[string]string{"the progress": progress.String()}
-	files := os.DirFS(run.Dir)
-	err = fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		content, err := fs.ReadFile(files, name)
-		texts[name] = string(content)
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	texts := filesOf(t, run.Dir)
+	texts["the progress"] = progress.String()
 	for name, text := range texts {
 		if _, rest, found := strings.Cut(text, "CANARY"); found {
 			t.Errorf("%s has CANARY%.10s", name, rest)

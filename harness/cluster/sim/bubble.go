@@ -41,6 +41,8 @@ type bubble struct {
 	jobs  chan func() // to be done in real time
 	done  chan struct{}
 
+	collecting atomic.Bool
+
 	onBeat atomic.Pointer[func()] // set only for an inspection
 }
 
@@ -155,6 +157,10 @@ func (b *bubble) aside(job func()) {
 // collect is like aside for the garbage collection. It also waits for the goroutines whose timers are due at the same
 // instant. Those would otherwise run beside the collection, and real time would decide what they find in a sync.Pool.
 func (b *bubble) collect() {
+	if !b.collecting.CompareAndSwap(false, true) { // Only one goroutine may call synctest.Wait.
+		return
+	}
+	defer b.collecting.Store(false)
 	time.Sleep(time.Nanosecond)
 	synctest.Wait()
 	b.jobs <- collectGarbage

@@ -36,6 +36,7 @@ type simulation struct {
 	startup *containerrules.Startup // nil unless the nodes run images
 	system  *system                 // nil if the nodes use Run
 	outside outside                 // where packages are built
+	bubble  *bubble                 // nil outside of Live
 	lives   sync.WaitGroup          // that have not ended, and calls of Spec.Exited
 	closing sync.Once
 	failure error

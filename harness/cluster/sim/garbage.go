@@ -12,6 +12,13 @@ import (
 // collections. It is the process's initial memory limit.
 var garbageLimit = debug.SetMemoryLimit(-1)
 
+// CollectGarbage schedules a collection at once, for a caller that has done much work without letting virtual time pass.
+func (s *simulation) CollectGarbage() {
+	if s.bubble != nil && overlay.Repeats() {
+		s.bubble.collect()
+	}
+}
+
 // collectGarbage runs a scheduled collection. The runtime starts a collection of its own at the memory
 // limit, at a moment that differs between runs, so the limit is kept garbageLimit above the live memory.
 func collectGarbage() {

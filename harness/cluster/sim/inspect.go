@@ -2,7 +2,6 @@ package sim
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -22,15 +21,14 @@ var setBranch func(at int64, salt uint64)
 type bubbleKey struct{}
 
 // inspectAtBeats lets an inspection act at its times. It uses the bubble's beats, because a timer of its own would change the run.
-func (s *simulation) inspectAtBeats(ctx context.Context) {
-	b, ok := ctx.Value(bubbleKey{}).(*bubble)
-	if !ok || s.inspection == nil {
+func (s *simulation) inspectAtBeats() {
+	if s.bubble == nil || s.inspection == nil {
 		return
 	}
 	if s.nodes[s.spec.Nodes[0]].kind.IsFunction() {
 		s.network.onPacket = s.stopIfDue
 	}
-	b.onBeat.Store(new(func() {
+	s.bubble.onBeat.Store(new(func() {
 		if s.network.onPacket != nil {
 			s.stopIfDue()
 		}

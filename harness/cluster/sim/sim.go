@@ -79,8 +79,9 @@ func (world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, err
 	if err != nil {
 		return nil, err
 	}
+	s.bubble, _ = ctx.Value(bubbleKey{}).(*bubble)
 	s.setDate(calendar.Of(ctx))
-	if s.inspectAtBeats(ctx); s.contained {
+	if s.inspectAtBeats(); s.contained {
 		return s.startServices(), nil
 	}
 	return s, nil

@@ -74,7 +74,6 @@ func (c *call) run() bool {
 	}
 	c.err = err
 	Conclude(&c.operation, output, err)
-	c.operation.Error = s.load.Secrets.Mask(c.operation.Error)
 	c.operation.ServedBy = c.servedBy()
 	s.complete(&c.operation)
 	return true

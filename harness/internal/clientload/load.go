@@ -16,8 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/persistence"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
-	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
@@ -37,9 +37,8 @@ type Session struct {
 type Config struct {
 	Members     *membership.Cluster
 	Roles       map[cluster.Node]string
-	Recorder    *history.Recorder
+	Recorder    *recording.Recorder
 	Guard       *guard.Guard
-	Secrets     *secrets.Set
 	Calibration *pacing.Calibration
 	Focus       *pacing.Focus // nil for an even load
 	DefaultRate float64       // the rate that Throttle assumes if there is no limit
@@ -135,7 +134,6 @@ func (l *Load) Note(event history.Event) {
 	if event.Case != "" {
 		l.Calibration.Share()
 	}
-	event.Reason = l.Secrets.Mask(event.Reason)
 	l.Recorder.Event(event)
 	now := l.Recorder.Now()
 	l.Situation.Note(event, now)

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 )
 
@@ -38,7 +39,7 @@ func reads(count int) Generator {
 // call. It returns the process and the node of each operation.
 func script(t *testing.T, words string, run func(*Load)) string {
 	t.Helper()
-	recorder, err := history.NewRecorder(t.TempDir())
+	recorder, err := recording.New(t.TempDir(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

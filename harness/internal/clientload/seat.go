@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
@@ -25,7 +26,7 @@ const (
 // A seat is one worker. It runs one process after another, each with its own client.
 type seat struct {
 	load  *Load
-	lane  *history.Lane
+	lane  *recording.Lane
 	index int
 	host  *seat // the worker that has the index, if this seat is only a guest; see Load.Do
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
@@ -74,7 +75,7 @@ func (r *Runner) invoke(o *history.Operation) (complete func()) {
 	if r.recording == nil {
 		return func() {}
 	}
-	var lane *history.Lane
+	var lane *recording.Lane
 	select {
 	case lane = <-r.lanes:
 	default:

@@ -111,7 +111,7 @@ func (r *Runner) Widen(ctx context.Context, baseline Baseline) bool {
 	if doubt != nil && ctx.Err() == nil {
 		r.recording.Recorder.Event(history.Event{
 			Type: marks.Unconfirmed, Mode: marks.FailedLoad, Nodes: []cluster.Node{run.Node},
-			Detail: run.Problem(), Reason: r.Secrets.Mask(doubt.Error()),
+			Detail: run.Problem(), Reason: doubt.Error(),
 		})
 	}
 	return r.Everywhere

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/assertions"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -67,7 +68,7 @@ type Config struct {
 
 // A Recording is where runs are recorded once the trial has begun.
 type Recording struct {
-	Recorder *history.Recorder
+	Recorder *recording.Recorder
 	// NewProcess returns the number of a process that no client will have.
 	NewProcess func() int
 	// Faulty reports whether a fault is in effect.
@@ -93,7 +94,7 @@ type Runner struct {
 	visitsLater             bool         // whether the load is tried at the other nodes only after the check
 
 	recording *Recording
-	lanes     chan *history.Lane // that are not in use
+	lanes     chan *recording.Lane // that are not in use
 	healed    chan struct{}
 	ended     chan struct{} // closed when the plan's Once has ended
 	stop      func()        // starts no further runs
@@ -106,7 +107,7 @@ type Runner struct {
 // New returns the runner of the plan that the source makes.
 func New(ctx context.Context, source drivers.Source, c Config) (_ *Runner, err error) {
 	r := &Runner{
-		Config: c, lanes: make(chan *history.Lane, drivers.MaxParallel+2), healed: make(chan struct{}), ended: make(chan struct{}),
+		Config: c, lanes: make(chan *recording.Lane, drivers.MaxParallel+2), healed: make(chan struct{}), ended: make(chan struct{}),
 		stop: func() {}, kill: func() {}, Ledger: service.NewLedger(c.LeaderOnly),
 		addresses: addresses{running: map[cluster.Node]int{}, ended: map[cluster.Node]time.Time{}},
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
 )
@@ -25,9 +25,8 @@ const copyBudget = 30 * time.Second
 // A Collector collects the evidence of one trial.
 type Collector struct {
 	Members    *membership.Cluster
-	Recorder   *history.Recorder
+	Recorder   *recording.Recorder
 	Guard      *guard.Guard
-	Secrets    *secrets.Set
 	Logf       func(format string, arguments ...any)
 	Dir        string                     // the run directory
 	Files      string                     // its name inside the simulation, if there is one
@@ -93,7 +92,7 @@ func (c *Collector) EndWriting(ctx context.Context) {
 
 // trouble records that a node's evidence is incomplete.
 func (c *Collector) trouble(node cluster.Node, err error) {
-	c.Recorder.Event(history.Event{Type: history.Trouble, Nodes: []string{node}, Reason: c.Secrets.Mask(err.Error())})
+	c.Recorder.Event(history.Event{Type: history.Trouble, Nodes: []string{node}, Reason: err.Error()})
 }
 
 // onEach calls act for all nodes concurrently. It logs each error, and passes it to failed if that is not nil.

@@ -36,7 +36,7 @@ func (c *Collector) SearchLogs(ctx context.Context, patterns []*regexp.Regexp, c
 	for _, node := range c.Members.All() {
 		found := search.Node(ctx, node)
 		for _, match := range found.Matches {
-			event := history.Event{Time: c.Recorder.Now(), Type: history.Logged, Nodes: []string{node}, Detail: match.File, Reason: c.Secrets.Mask(match.Line)}
+			event := history.Event{Time: c.Recorder.Now(), Type: history.Logged, Nodes: []string{node}, Detail: match.File, Reason: match.Line}
 			if !match.Started.IsZero() {
 				event.Took = time.Since(match.Started)
 			}

@@ -100,7 +100,6 @@ func (c *Collector) FindSharedTerms(elected *regexp.Regexp, roles topology.Topol
 	}
 	for _, event := range events[:min(len(events), maxSharedTerms)] {
 		event.Time = c.Recorder.Now()
-		event.Detail = c.Secrets.Mask(event.Detail)
 		c.Recorder.Event(event)
 	}
 }

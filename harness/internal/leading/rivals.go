@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
 )
@@ -16,7 +17,7 @@ const handover = time.Second
 // Rivals looks for several leaders in the queries that a trial makes anyway.
 type Rivals struct {
 	Together func(a, b cluster.Node) bool
-	Recorder *history.Recorder
+	Recorder *recording.Recorder
 
 	mu       sync.Mutex
 	since    map[[2]cluster.Node]time.Duration // for each pair of the last answer

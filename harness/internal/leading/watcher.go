@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
@@ -39,7 +40,7 @@ type Watcher struct {
 	// Restarted returns when a fault last restarted a node.
 	Restarted func(cluster.Node) time.Duration
 	Topology  topology.Topology
-	Recorder  *history.Recorder
+	Recorder  *recording.Recorder
 	// Bound is the overlap that the claim allows.
 	Bound time.Duration
 

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
@@ -50,7 +51,7 @@ type ChangerConfig struct {
 	Members  *Cluster
 	Gated    cluster.Cluster // Members, as faults may change it
 	Guard    *guard.Guard
-	Recorder *history.Recorder
+	Recorder *recording.Recorder
 
 	// Join, Leave and List are the target's Join, Leave and Members.
 	Join, Leave func(context.Context, cluster.Cluster, cluster.Node) error

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
 )
 
@@ -37,7 +37,7 @@ func (s *scripted) request(context.Context, cluster.Cluster, cluster.Node) error
 
 func (s *scripted) changer(t *testing.T) *Changer {
 	t.Helper()
-	recorder, err := history.NewRecorder(t.TempDir())
+	recorder, err := recording.New(t.TempDir(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

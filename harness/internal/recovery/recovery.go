@@ -274,7 +274,7 @@ func (w *Waiter) record(ctx context.Context, s shortfall, since time.Duration, m
 		case !s.fails && w.Nodes.mayStayClosed(node, why):
 			w.Load.Recorder.Event(history.Event{Type: marks.Unconfirmed, Mode: marks.ClosedPort, Nodes: only, Took: now - since})
 		default:
-			add(history.Event{Mode: service.HealthMode, Nodes: only, Detail: w.Load.Secrets.Mask(why.Error())})
+			add(history.Event{Mode: service.HealthMode, Nodes: only, Detail: why.Error()})
 		}
 	}
 	askedInVain := func(node cluster.Node) bool { return slices.Contains(s.nodes, node) }

@@ -3,6 +3,7 @@ package secrets
 import (
 	"cmp"
 	"encoding/base64"
+	"io"
 	"maps"
 	"net/url"
 	"regexp"
@@ -34,6 +35,7 @@ type Set struct {
 	mu       sync.Mutex
 	masked   map[string]string // texts, and their replacements of the same length
 	replacer *strings.Replacer // for masked; nil if it is out of date
+	announce io.Writer         // nil unless the Set is of a worker process
 }
 
 // Learn adds the secrets that [MaskNamed] would find in a request, a command or a configuration file.
@@ -105,6 +107,7 @@ func (s *Set) store(before, value, after string) {
 	}
 	s.masked[text] = before + strings.Repeat("*", len(value)) + after
 	s.replacer = nil
+	s.tell(text, s.masked[text])
 }
 
 // IsEmpty reports whether the Set has no secrets.

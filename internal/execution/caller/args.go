@@ -6,6 +6,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
@@ -15,6 +16,7 @@ type Args struct {
 	Aging      aging.Plan
 	AgedBy     any              // the harness.Workload that aged the cluster, if the trial has an age
 	Inspection *inspect.Session // may be nil
+	Secrets    *secrets.Set     // to which the trial adds its secrets; may be nil
 	Call       Call             // zero unless a Go test runs the trial
 	OfSystem   bool             // the user wrote a rashomontest.System, so advice names its fields
 	Temporary  bool             // the run directory will be moved or removed, so errors do not refer the user to it

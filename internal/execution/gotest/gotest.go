@@ -32,6 +32,15 @@ func Artifacts() bool {
 	return set != nil && set.Value.String() == "true"
 }
 
+// ArtifactFlags returns the flags with which another process of this test binary keeps its artifacts beside this one's.
+// That process must start in the same directory.
+func ArtifactFlags() []string {
+	if !Artifacts() {
+		return nil
+	}
+	return []string{"-test.artifacts", "-test.outputdir=" + flag.Lookup("test.outputdir").Value.String()}
+}
+
 // DisableCache keeps go test from caching a pass, because a trial depends on more than the files,
 // variables and flags that go test tracks. It looks at a file that exists now and is gone at the
 // next run: the test binary. The path starts in the package's directory, or it would not be tracked.

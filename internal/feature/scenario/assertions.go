@@ -48,7 +48,7 @@ func (r *Run) FailNow() {
 func (r *Run) Failed() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.failure != ""
+	return r.failure != "" || r.late.text != ""
 }
 
 // Context implements testing.TB.

@@ -40,6 +40,7 @@ type Run struct {
 	last     string // the step that began last
 	injected bool
 	over     bool // the result has been taken
+	late     lateFailure
 	counts   map[history.Counter]int64
 	helpers  map[string]bool
 	cleanups []func()
@@ -72,6 +73,7 @@ func (r *Run) play() error {
 	case <-returned:
 		if r.ctx.Err() == nil {
 			r.count(driverrun.Finished)
+			r.expectLateFailure()
 		}
 	case <-r.ctx.Done():
 	case <-limit.C:
@@ -103,14 +105,20 @@ func (r *Run) result() error {
 	r.active.Wait()
 	r.stage.Record(history.Event{Type: driverrun.EndEvent, Activity: &history.Activity{Counts: r.counts}})
 	switch {
-	case r.failure != "" && r.scenario.load.ownWrites == drivers.WritesAroundSteps: // It has passed without those.
-		return drivers.Undecided("the writes of Rashomon's own keys may have made it fail: " + r.failure)
 	case r.failure != "":
-		return errors.New(r.failure)
+		return r.errorOf(r.failure)
 	case r.mistake != "":
 		return drivers.Undecided(r.mistake)
 	}
 	return nil
+}
+
+// errorOf returns the result of a driver for a failure.
+func (r *Run) errorOf(failure string) error {
+	if r.scenario.load.ownWrites == drivers.WritesAroundSteps { // It has passed without those.
+		return drivers.Undecided("the writes of Rashomon's own keys may have made it fail: " + failure)
+	}
+	return errors.New(failure)
 }
 
 // guarded calls a function of the test. A panic is a failure, and so is an end of its goroutine that the run has not caused.
@@ -150,11 +158,13 @@ func (r *Run) cleanUp() {
 	r.guarded(last)
 }
 
-// fail records a failure. Once the steps have been stopped, further ones only follow from that.
+// fail records a failure. If the steps have been stopped before the function returned, further ones only follow from that.
 func (r *Run) fail(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
+	case r.late.expected:
+		r.failLate(text)
 	case r.ctx.Err() != nil:
 	case r.failure == "":
 		r.failure = text

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"math/rand/v2"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -48,7 +49,10 @@ type Scenario struct {
 	Config
 	limit    time.Duration
 	timeouts harness.Timeouts
-	load     *load // of the present trial
+
+	// Of the present trial:
+	load *load
+	run  atomic.Pointer[Run] // nil until the function is called
 }
 
 // Apply returns the trial with a scenario as its nemesis. The target's default Duration becomes the limit of the function.
@@ -90,19 +94,36 @@ func (s *Scenario) HasOwnClients() bool { return s.load.ownClients.Load() }
 // Load returns the source of the workers' operations in a new trial.
 func (s *Scenario) Load(workload harness.Workload, writes drivers.OwnWrites) harness.Workload {
 	s.load = &load{Workload: workload, beside: s.Beside, ownWrites: writes}
+	s.run.Store(nil)
 	return s.load
 }
 
 // PlayWith runs the function, and then heals everything.
 func (s *Scenario) PlayWith(ctx context.Context, stage harness.Stage, controls drivers.Controls) error {
 	faults := s.Direct(ctx, stage, controls)
-	controls.Run(ctx, &drivers.Driver{
-		Name: string(driverrun.Scenario), Checks: true, Contained: true,
-		Timeout: s.limit + time.Minute, // The run's own limit comes first, because it can name the last step.
-		Run: func(ctx context.Context, call drivers.Call) error {
-			return newRun(ctx, s, stage, controls, faults, call).play()
-		},
-	})
+	controls.Run(ctx, s.driver(func(ctx context.Context, call drivers.Call) error {
+		r := newRun(ctx, s, stage, controls, faults, call)
+		s.run.Store(r)
+		return r.play()
+	}))
 	s.load.stepsEnded.Store(true)
 	return faults.Heal()
+}
+
+// End records a failure since the function has returned, as a further run of its driver. Later ones are ignored.
+func (s *Scenario) End(ctx context.Context) {
+	r := s.run.Load()
+	if r == nil {
+		return
+	}
+	if err := r.takeLateFailure(); err != nil {
+		r.controls.Run(ctx, s.driver(func(context.Context, drivers.Call) error { return err }))
+	}
+}
+
+func (s *Scenario) driver(run func(context.Context, drivers.Call) error) *drivers.Driver {
+	return &drivers.Driver{
+		Name: string(driverrun.Scenario), Checks: true, Contained: true, Run: run,
+		Timeout: s.limit + time.Minute, // The run's own limit comes first, because it can name the last step.
+	}
 }

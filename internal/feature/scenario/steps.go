@@ -25,6 +25,8 @@ const (
 	minPoll, maxPoll = 10 * time.Millisecond, 250 * time.Millisecond
 	// rivalry is how long Leader waits for all but one of several leaders to step down. After that, each may lead a shard.
 	rivalry = 2 * time.Second
+	// A simulation collects garbage as its time passes, but most steps take none. A fault leaves about 25 KB.
+	stepsPerCollection = 2000
 )
 
 // A step is a call of the test that is under way.
@@ -56,14 +58,19 @@ func (s *step) end() {
 		return
 	}
 	s.counts[driverrun.Steps]++
-	recorded := s.counts[driverrun.Steps] <= driverrun.MaxSteps
+	number := s.counts[driverrun.Steps]
 	s.active.Add(1)
 	s.mu.Unlock()
 	defer s.active.Done()
-	if recorded {
+	if number <= driverrun.MaxSteps {
 		s.stage.Record(history.Event{
 			Type: driverrun.StepEvent, Detail: s.place, Reason: s.call + s.result, Nodes: strings.Fields(s.node), Took: time.Since(s.began),
 		})
+	}
+	if number%stepsPerCollection == 0 {
+		if simulation, ok := cluster.As[interface{ CollectGarbage() }](s.stage.Cluster); ok {
+			simulation.CollectGarbage()
+		}
 	}
 }
 

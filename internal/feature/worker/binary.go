@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/execution/gotest"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 	"github.com/rashomon-io/rashomon/internal/world/patch"
@@ -159,6 +160,7 @@ func ThisTest(ctx context.Context, call caller.Call, world cluster.World, progre
 	if testing.Verbose() {
 		arguments = slices.Insert(arguments, 0, "-test.v")
 	}
+	arguments = append(gotest.ArtifactFlags(), arguments...)
 	binary, err = running(world, arguments)
 	binary.Dir = StartDir
 	if err != nil || !IsVirtual(world) {

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/testlog"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
@@ -93,6 +94,7 @@ func (r Runner) run(ctx context.Context, described order, dir string) (checker.R
 	trial.Pack = ChecksPacked(trial.Workload)
 	args := r.Args
 	args.Temporary = !described.Foreground
+	args.Secrets = secrets.Announcing(os.Stdout)
 	args.Aging = described.Aging
 	args.Inspection = inspect.NewSession(described.Inspection)
 	args.MayLackDeletes = !r.SetsDeletes && mayLackDeletes(ctx, trial)
