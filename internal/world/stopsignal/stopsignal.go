@@ -70,8 +70,9 @@ func Send(node Node, rules Rules) (*Stop, error) {
 		first = all.roots()
 	}
 	recipients, wrappers := all.descend(first)
-	if i := slices.IndexFunc(wrappers, func(p Process) bool { return !p.isInit() }); i >= 0 {
-		s.note("%s does not pass the stop signal on to %s", wrappers[i].Name, recipients.server().Name)
+	shells := xslices.Filter(wrappers, func(p Process) bool { return !p.isInit() })
+	if servers := recipients.handlers(); len(shells) > 0 && len(servers) > 0 { // To any other process, a kill is the same.
+		s.note("%s does not pass the stop signal on to %s", shells[0].Name, servers[0].Name)
 	} else if daemons := recipients[1:].handlers(); len(wrappers) == 0 && len(daemons) > 0 {
 		s.note("%s does not pass the stop signal on to %s", all[0].Name, daemons[0].Name)
 	}
@@ -148,7 +149,7 @@ func (s *Stop) running(processes tree) tree {
 
 func (s *Stop) signalOrphans() {
 	recipients, wrappers := s.waiting.descend(s.waiting.roots())
-	if servers := recipients.handlers(); len(servers) > 0 { // To any other process, a kill is the same.
+	if servers := recipients.handlers(); len(servers) > 0 {
 		s.note("%s exits on the stop signal and leaves %s running", s.signaled.server().Name, servers[0].Name)
 	}
 	_ = s.send(recipients, wrappers) // The world kills a process that cannot be signaled.

@@ -82,6 +82,7 @@ func TestWhoGetsTheSignal(t *testing.T) {
 		"a slow command":        {processes: "script* db*", script: savesSlowly, signals: "script at 0s"},
 		"an init process":       {processes: "tini script* db*", script: drains, signals: "script at 0s"},
 		"a child of no concern": {processes: "db* sleep", signals: "db at 0s, sleep at 0s"},
+		"nothing to lose":       {processes: "sh db", signals: "db at 0s"},
 		"shells": {
 			processes: "sh bash db*", signals: "db at 0s",
 			unforwarded: "sh does not pass the stop signal on to db",
