@@ -23,7 +23,7 @@ func TestProxiedConnectionIsNoBypass(t *testing.T) {
 }
 
 func TestLsofShowsABypass(t *testing.T) {
-	testtier.Full(t)
+	testtier.Full(t, "runs lsof")
 	lsof, err := exec.LookPath("lsof")
 	if err != nil {
 		testtier.Missing(t, "lsof")

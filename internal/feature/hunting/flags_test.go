@@ -7,12 +7,21 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/world/linked"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
+
+// namespaces stands in for the netns world, whose modules our users would have to download if this test imported it.
+type namespaces struct{ cluster.World }
+
+func (namespaces) Name() string { return worldrules.Netns }
+
+func linkNamespaces() {
+	linked.Add(worldrules.Netns, func() cluster.World { return namespaces{process.World()} })
+}
 
 func setWorld(t *testing.T, name string) {
 	t.Helper()
@@ -28,6 +37,7 @@ func callOf(t *testing.T, own cluster.World, program cluster.Program) *checkCall
 }
 
 func TestWorldFlag(t *testing.T) {
+	linkNamespaces()
 	if flag.Set("rashomon.world", "dokcer") == nil {
 		t.Error("an unknown world was accepted")
 	}
@@ -36,7 +46,7 @@ func TestWorldFlag(t *testing.T) {
 			continue
 		}
 		setWorld(t, name)
-		for _, own := range []cluster.World{sim.World(), process.World(), netns.World()} {
+		for _, own := range []cluster.World{sim.World(), process.World(), linked.World(worldrules.Netns)} {
 			if got := callOf(t, own, cluster.Program{Path: "store"}).trial.World.Name(); got != name {
 				t.Errorf("-rashomon.world %s moved a trial from %s to %s", name, own.Name(), got)
 			}
@@ -45,6 +55,7 @@ func TestWorldFlag(t *testing.T) {
 }
 
 func TestWorldFlagSaysHowToGetAMissingWorld(t *testing.T) {
+	linkNamespaces()
 	_, err := callOf(t, process.World(), cluster.Program{Path: "store"}).in("kubernetes")
 	if err == nil || !strings.Contains(err.Error(), "netns; call kubernetes.Main") {
 		t.Errorf("got %v", err)
