@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -25,8 +24,8 @@ import (
 	"github.com/rashomon-io/rashomon/reports"
 )
 
-// firstComparison keeps the command without arguments, which new users try first, under a minute.
-var firstComparison = spec.Trial{Nemesis: "partition,kill,clock:if-supported", Duration: 8 * time.Second}
+// firstComparison keeps the command without arguments, which new users try first, short. Its timing is measured like any other.
+var firstComparison = spec.Trial{Nemesis: "partition,kill,clock:if-supported"}
 
 func (c Command) compareCommand() *cobra.Command {
 	flags := trialFlags{of: c}
@@ -42,7 +41,7 @@ as far as --nemesis allows, and ends with short faults of every kind. Clients st
 their side of a partition. Timing that you set stays as it is.
 
 Without arguments, it compares the default targets for the chosen world. In the process
-world, the default is then 8 s of partitions, kills and, where supported, clock faults.
+world, the faults then default to partitions, kills and, where supported, clock faults.
 
 If a target cannot be run, the error is reported and the comparison continues. With
 --repeat, each target runs under several seeds and the metrics get confidence intervals.`,
@@ -166,12 +165,12 @@ func (f *trialFlags) compare(command *cobra.Command, described spec.Trial, names
 	output.document, output.report = result.Comparison, result.Report
 	if verbose {
 		result.Comparison.Text(out)
-		oneline.Fprintf(out, "\ndata           %s", filepath.Join(result.Dir, reports.ComparisonFile))
+		oneline.Fprintf(out, "\ndata           %s\n", filepath.Join(result.Dir, reports.ComparisonFile))
 	} else {
 		brief, unread := os.ReadFile(filepath.Join(result.Dir, cases.TextFile))
 		err = errors.Join(err, unread)
 		fmt.Fprint(out, string(brief))
 	}
-	oneline.Fprintf(out, "\nreproduce      %s\nreport         %s\n", again, result.Report)
+	oneline.Fprintf(out, "reproduce      %s\nreport         %s\n", again, result.Report)
 	return f.ci.conclude(command, err, result.Runs...)
 }

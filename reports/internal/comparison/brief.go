@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// briefLines leaves the command room for its last lines, on a screen of 40.
+	// briefLines leaves the command room for its last four lines, on a screen of 40.
 	briefLines = 36
 	// witnessLines suffice for an old value, a new one, and the operation that missed the new one.
 	witnessLines = 3
@@ -40,6 +40,9 @@ func (c Comparison) briefWith(table view.Grid, shown int) string {
 	c.writeSentences(&w)
 	if shown > 0 {
 		view.Grid{Columns: table.Columns, Sections: table.Sections[:shown]}.WriteText(&w)
+		if legend := lossLegend(c.blocks()[:shown]); legend != "" {
+			view.WriteWrapped(&w, "", 2, legend)
+		}
 		note := sampleNote(c.blocks()[:shown])
 		if left := len(table.Sections) - shown; left > 0 {
 			note += " The report and -v have " + view.Counted(left, "more case") + "."

@@ -18,7 +18,7 @@ func TestBriefTextAndPageShowWitnesses(t *testing.T) {
 	c := compare(entry)
 	text := c.briefText()
 	for _, want := range []string{
-		`^PASS: store served`, `\nleader cut off\n  store .*\nEach row is one sample`,
+		`^PASS: store served`, `\nleader cut off\n  store .*\n.* proven lost, and perhaps all .*\nEach row is one sample`,
 		`A stale read in store.*\n(  p\d+ on n\d +write.*\n){1,2}  p\d+ on n\d +read`,
 		`A lost write in store \(leader cut off\).*\n(  p.*\n)?  p\d+ on n1 +write.*\n  p\d+ on n\d +read`,
 	} {

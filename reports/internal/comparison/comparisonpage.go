@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
@@ -40,7 +41,8 @@ func NewPage(path string, c Comparison) (view.Page, error) {
 	}
 	overview := view.Comparison{
 		Banner: c.banner(), Sentences: c.sentences(), Grids: c.grids(), Facts: c.facts(), Times: c.timelines(), Stale: c.stalePlots(),
-		Warnings: c.warnings(), Samples: sampleNote(c.blocks()), Claims: c.claimsTable(), Lost: c.lostWrites(path), Lags: c.lagPlots(),
+		Samples:  strings.TrimSpace(lossLegend(c.blocks()) + " " + sampleNote(c.blocks())),
+		Warnings: c.warnings(), Claims: c.claimsTable(), Lost: c.lostWrites(path), Lags: c.lagPlots(),
 		Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command,
 	}
 	listed := c.Schedules[:min(len(c.Schedules), maxSeeds)]

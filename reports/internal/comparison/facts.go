@@ -101,7 +101,7 @@ func (c Comparison) notes() []string {
 	return append(notes, c.scheduleNotes()...)
 }
 
-// leaderNote explains why the system's rows say "a node", if they do. Doubtful means that the faults may have missed a leader.
+// leaderNote explains why the system's cases hit arbitrary nodes, if they did. Doubtful means that the faults may have missed a leader.
 func (s System) leaderNote() (note string, doubtful bool) {
 	const nameTheLeader = "; name it with System.Leader, or leader in a target file"
 	var faults []measure.Fault

@@ -17,7 +17,7 @@ func (c Comparison) grids() []view.Grid {
 	sides := view.Grid{Columns: []view.Column{
 		{Group: "majority side", Name: "read"}, {Name: "write"},
 		{Group: "minority side", Name: "read"}, {Name: "write"},
-		{Group: "nobody could", Name: "read"}, {Name: "write"},
+		{Group: "no node served", Name: "read"}, {Name: "write"},
 		{Group: "lost", Name: "writes"},
 	}}
 	totals := view.Grid{Columns: []view.Column{
@@ -221,12 +221,18 @@ func (c Case) loss() view.Cell {
 	case c.Lost.Possible == 0:
 		return view.Cell{Text: "none", Mood: good}
 	}
-	mean := func(sum int) string { return view.Count((sum + c.Lossy.Of - 1) / c.Lossy.Of) }
-	text := strings.Join(slices.Compact([]string{mean(c.Lost.Certain), mean(c.Lost.Possible)}), "–")
+	proven, possible := c.meanLost()
+	text := strings.Join(slices.Compact([]string{view.Count(proven), view.Count(possible)}), "–")
 	if c.LostSeconds.Mean > 0 {
 		text += " (" + c.lostTime() + ")"
 	}
 	return view.Cell{Text: text, Mood: bad}
+}
+
+// meanLost returns the lost writes of one fault, rounded up. The losses of some fault must be known.
+func (c Case) meanLost() (proven, possible int) {
+	mean := func(sum int) int { return (sum + c.Lossy.Of - 1) / c.Lossy.Of }
+	return mean(c.Lost.Certain), mean(c.Lost.Possible)
 }
 
 func (c Case) lostTime() string {

@@ -28,6 +28,10 @@ func (c Comparison) writeScreen(w io.Writer) {
 		grid.WriteText(w)
 		fmt.Fprintln(w)
 	}
+	if legend := lossLegend(c.blocks()); legend != "" {
+		view.WriteWrapped(w, "", 2, legend)
+		fmt.Fprintln(w)
+	}
 	for _, fact := range c.facts() {
 		fact.WriteText(w)
 	}

@@ -1,0 +1,23 @@
+package comparison
+
+import (
+	"testing"
+
+	"github.com/rashomon-io/rashomon/checker/counts"
+)
+
+func TestLossLegendExplainsTheFullestCell(t *testing.T) {
+	row := func(proven, possible int, seconds float64) blockRow {
+		return blockRow{Case: Case{Lossy: Share{Of: 1}, Lost: counts.Bounds{Certain: proven, Possible: possible}, LostSeconds: Mean{Mean: seconds}}}
+	}
+	for want, rows := range map[string][]blockRow{
+		"": {row(0, 0, 0), row(58, 58, 0), {}},
+		"46–47: 46 writes proven lost, and perhaps 47.":                                    {row(46, 47, 0), row(5, 5, 1)},
+		"5 (36 ms): 5 writes proven lost, acknowledged within 36 ms.":                      {row(5, 5, 0.036)},
+		"1–5 (36 ms): 1 write proven lost, and perhaps all 5 acknowledged in those 36 ms.": {row(46, 47, 0), row(1, 5, 0.036)},
+	} {
+		if got := lossLegend([]block{{rows: rows}}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
