@@ -8,12 +8,13 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"strconv"
 	"sync"
 )
 
 type entry struct {
 	Key   string `json:"key"`
-	Value string `json:"value"`
+	Value string `json:"value"` // empty after a delete
 }
 
 func main() {
@@ -32,25 +33,38 @@ func main() {
 		entries[e.Key] = e
 	}
 	http.HandleFunc("POST /join", func(http.ResponseWriter, *http.Request) {})
+	store := func(key, value string) {
+		entries[key] = entry{key, value}
+		if err := json.NewEncoder(journal).Encode(entries[key]); err != nil {
+			log.Fatal(err)
+		}
+	}
 	http.HandleFunc("/keys/{key}", func(w http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
-		e, found := entries[r.PathValue("key")]
+		key, query := r.PathValue("key"), r.URL.Query()
+		e := entries[key]
 		switch {
 		case !*leads:
 			http.Error(w, "not the leader", http.StatusConflict)
-		case r.Method == http.MethodGet && !found:
+		case r.Method == http.MethodGet && e.Value == "":
 			http.NotFound(w, r)
 		case r.Method == http.MethodGet:
 			_ = json.NewEncoder(w).Encode(e) // The client may be gone.
+		case r.Method == http.MethodDelete:
+			store(key, "")
+		case query.Has("add"):
+			sum, _ := strconv.Atoi(e.Value) // A missing counter is 0.
+			amount, _ := strconv.Atoi(query.Get("add"))
+			store(key, strconv.Itoa(sum+amount))
+		case query.Has("from") && query.Get("from") != e.Value:
+			http.Error(w, "another value", http.StatusPreconditionFailed)
+		case query.Has("from"):
+			store(key, query.Get("to"))
 		case json.NewDecoder(r.Body).Decode(&e) != nil:
 			http.Error(w, "invalid body", http.StatusBadRequest)
 		default:
-			e.Key = r.PathValue("key")
-			if err := json.NewEncoder(journal).Encode(e); err != nil {
-				log.Fatal(err)
-			}
-			entries[e.Key] = e
+			store(key, e.Value)
 		}
 	})
 	log.Fatal(http.ListenAndServe(*address, nil))
