@@ -1,8 +1,8 @@
 // Package overhead measures what three trials in Docker cost a Go test, besides their own phases:
 //
-//	go test ./benchmarks/overhead -bench Docker -benchtime 1x -timeout 0 -baseline DIR
+//	go test ./benchmarks/overhead -bench Docker -benchtime 1x -timeout 0
 //
-// DIR is a checkout of an earlier release, which can be made with `git worktree add DIR bcb049cb`.
+// With -baseline DIR, it compares that with another checkout.
 package overhead
 
 import (
@@ -107,9 +107,10 @@ func BenchmarkDocker(b *testing.B) {
 		}
 	}
 	mean := func(sum time.Duration) float64 { return sum.Seconds() / float64(b.N) }
-	fmt.Print("\n| Three trials in Docker | Test binary | Phases of the trials | Overhead | Ratio |\n|---|---|---|---|---|\n")
-	for _, v := range versions {
-		ratio := mean(v.overhead()) / mean(versions[len(versions)-1].overhead())
-		fmt.Printf("| %s | %.1f s | %.1f s | %.1f s | %.2f |\n", v.name, mean(v.total), mean(v.phases), mean(v.overhead()), ratio)
+	current := versions[0]
+	cost := fmt.Sprintf("%.0f s, of which %.0f s are outside the trials' phases", mean(current.total), mean(current.overhead()))
+	if *baseline != "" {
+		cost += fmt.Sprintf(", or %.2f times the baseline", mean(current.overhead())/mean(versions[1].overhead()))
 	}
+	fmt.Printf("\n| What | Cost |\n|---|---|\n| A compiled test with three trials in Docker, once | %s |\n", cost)
 }

@@ -14,23 +14,30 @@ var extractors = map[string]func(output string) (string, error){
 	"page":       func(string) (string, error) { return "", nil },
 }
 
-// markdownTables returns the lines that are rows of a table, with a blank line after each table.
+// markdownTables returns the lines that are rows of a table, with a blank line after each table. It joins consecutive tables
+// that have the same header.
 func markdownTables(output string) (string, error) {
-	var tables strings.Builder
-	inTable := false
+	const headerLines = 2
+	var tables, current []string
+	header := ""
 	for line := range strings.Lines(output + "\n\n") {
-		isRow := strings.HasPrefix(line, "|")
-		if isRow {
-			tables.WriteString(line)
-		} else if inTable {
-			tables.WriteString("\n")
+		switch {
+		case strings.HasPrefix(line, "|"):
+			current = append(current, line)
+			continue
+		case len(current) == 0:
+		case current[0] == header && len(current) >= headerLines:
+			tables[len(tables)-1] += strings.Join(current[headerLines:], "")
+		default:
+			header = current[0]
+			tables = append(tables, strings.Join(current, ""))
 		}
-		inTable = isRow
+		current = nil
 	}
-	if tables.Len() == 0 {
+	if len(tables) == 0 {
 		return "", errors.New("the commands printed no table")
 	}
-	return tables.String(), nil
+	return strings.Join(tables, "\n") + "\n", nil
 }
 
 // comparisonTable returns the table of who could read and write, without the indentation that go test adds.

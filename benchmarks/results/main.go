@@ -14,7 +14,7 @@
 //	<!-- end measured -->
 //
 // The commands run in a shell, with this checkout's rashomon in PATH. The rest of the section is replaced by their
-// result, the commit and the machine. KIND says what the result is: "table" for the rows of Markdown that they print,
+// result, the commit and the machine. KIND says what the result is: "table" for the tables of Markdown that they print,
 // "comparison" for the first table of a comparison, and "page" for commands that write a page of their own.
 //
 // The commands pull no images, because the pages name the versions of Debian's packages.

@@ -60,6 +60,13 @@ func TestBadSectionsAreRefused(t *testing.T) {
 	}
 }
 
+func TestTablesWithOneHeaderAreJoined(t *testing.T) {
+	got, err := markdownTables("| a |\n|---|\n| 1 |\nPASS\n| a |\n|---|\n| 2 |\n\n| b |\n|---|\n| 3 |")
+	if want := "| a |\n|---|\n| 1 |\n| 2 |\n\n| b |\n|---|\n| 3 |\n\n"; got != want || err != nil {
+		t.Errorf("got %q and %v, want %q", got, err, want)
+	}
+}
+
 func TestComparisonTable(t *testing.T) {
 	got, err := comparisonTable("    PASS: a\n\n          majority side\n    leader cut off\n      a   yes\n    \n    other table\n")
 	if want := "```text\n      majority side\nleader cut off\n  a   yes\n```\n\n"; got != want || err != nil {

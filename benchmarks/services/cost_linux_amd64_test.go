@@ -57,20 +57,20 @@ func (c command) untilFound(target string, seed int) time.Duration {
 	return cpuOf(hunt)
 }
 
-// BenchmarkCost compares the processor time of hunts with that of an earlier release. Both run at once, on a core each.
+// costHeader begins the table that the benchmarks of costs share.
+var costHeader = []string{"What", "Cost"}
+
+// BenchmarkCost measures the processor time of hunts. With -baseline, that checkout runs at the same time, on another core.
 func BenchmarkCost(b *testing.B) {
-	if *baseline == "" {
-		b.Fatal("give -baseline")
-	}
 	postgres := absolute(b, "testdata/postgres-counter.yaml")
 	redis := asExecutable(b, "testdata/redis-counter.yaml")
 	measures := []struct {
 		name string
 		cost func(command) time.Duration
 	}{
-		{"An empty trial over PostgreSQL, mean of 5 seeds", func(c command) time.Duration { return c.perSeed(postgres+":stage=right", 5, emptyTrial...) }},
-		{"A seed of a Go service over PostgreSQL, mean of 8", func(c command) time.Duration { return c.perSeed(postgres+":stage=right", 8) }},
-		{"A seed of executables over Redis, mean of 12", func(c command) time.Duration { return c.perSeed(redis+":stage=right", 12) }},
+		{"An empty simulated trial over PostgreSQL, mean of 5 seeds", func(c command) time.Duration { return c.perSeed(postgres+":stage=right", 5, emptyTrial...) }},
+		{"A simulated seed of a Go service over PostgreSQL, mean of 8", func(c command) time.Duration { return c.perSeed(postgres+":stage=right", 8) }},
+		{"A simulated seed of executables over Redis, mean of 12", func(c command) time.Duration { return c.perSeed(redis+":stage=right", 12) }},
 		{"Finding `retried-update`, median of 5 first seeds", func(c command) time.Duration {
 			var costs []time.Duration
 			for _, seed := range []int{1, 101, 201, 301, 401} {
@@ -80,7 +80,10 @@ func BenchmarkCost(b *testing.B) {
 			return costs[len(costs)/2]
 		}},
 	}
-	versions := []command{build(b, *baseline), build(b, "../..")}
+	versions := []command{build(b, "../..")}
+	if *baseline != "" {
+		versions = append(versions, build(b, *baseline))
+	}
 	costs := make([][]time.Duration, len(versions))
 	var all sync.WaitGroup
 	for _, version := range versions {
@@ -98,10 +101,13 @@ func BenchmarkCost(b *testing.B) {
 	if b.Failed() {
 		return
 	}
-	rows := [][]string{{"In simulation", "CPU s before", "CPU s now", "Ratio"}}
+	rows := [][]string{costHeader}
 	for i, m := range measures {
-		before, now := costs[0][i].Seconds(), costs[1][i].Seconds()
-		rows = append(rows, []string{m.name, fmt.Sprintf("%.2f", before), fmt.Sprintf("%.2f", now), fmt.Sprintf("%.2f", now/before)})
+		cost := fmt.Sprintf("%.1f CPU s", costs[0][i].Seconds())
+		if *baseline != "" {
+			cost += fmt.Sprintf(", or %.2f times the baseline", costs[0][i].Seconds()/costs[1][i].Seconds())
+		}
+		rows = append(rows, []string{m.name, cost})
 	}
 	printTable(rows)
 }
@@ -118,7 +124,9 @@ func BenchmarkCycle(b *testing.B) {
 	}
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%.0f s", d.Seconds()) }
 	printTable([][]string{
-		{"Bug", "Hunt and cause", "Shrinking", "Confirming the fix", "Together"},
-		{"`" + planted.name + "`", seconds(hunt.took), seconds(shrink.took), seconds(confirm.took), seconds(hunt.took + shrink.took + confirm.took)},
+		costHeader,
+		{"A default hunt for `" + planted.name + "` and its cause, once", seconds(hunt.took)},
+		{"Shrinking that failure", seconds(shrink.took)},
+		{"Confirming its fix", seconds(confirm.took)},
 	})
 }

@@ -55,7 +55,7 @@ func BenchmarkCost(b *testing.B) {
 	spread := func(all []float64) string {
 		return fmt.Sprintf("%.1f s (%.1f to %.1f)", all[pairs/2], all[0], all[pairs-1])
 	}
-	fmt.Printf("\n| Scenario | Cost |\n|---|---|\n| A simulated Go store of three nodes | %.2f CPU s for each of %d seeds |\n", (many-one)/seeds, seeds)
+	fmt.Printf("\n| What | Cost |\n|---|---|\n| A simulated scenario on a Go store of three nodes, mean of %d seeds | %.2f CPU s |\n", seeds, (many-one)/seeds)
 	fmt.Printf("| A failover of etcd with plain testcontainers-go, median of %d | %s |\n", pairs, spread(plain))
 	fmt.Printf("| The same with `Play` | %s, or %.2f times as long |\n", spread(played), played[pairs/2]/plain[pairs/2])
 }
