@@ -11,7 +11,11 @@ import (
 func classify(all []*candidate) []proposedRole {
 	running := preferring(all, func(c *candidate) bool { return !c.runsOnce() })
 	parts := preferring(running, func(c *candidate) bool { return !c.isTool() })
-	best := slices.MaxFunc(parts, func(a, b *candidate) int { return slices.Compare(a.rank(parts), b.rank(parts)) })
+	ranks := map[*candidate][]int{}
+	for _, c := range parts {
+		ranks[c] = c.rank(parts)
+	}
+	best := slices.MaxFunc(parts, func(a, b *candidate) int { return slices.Compare(ranks[a], ranks[b]) })
 	replicas := xslices.Filter(parts, best.hasReplica)
 	// Clients use only the routers of some clusters. Those list ports, and are named differently from the other nodes.
 	servers := preferring(replicas, func(c *candidate) bool {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
@@ -57,19 +58,34 @@ type candidate struct {
 	store  *knownSystem // that it runs, or nil
 	port   int          // for clients, or 0
 	doubt  string       // about the port
+
+	// Each pair of services is compared by these, so they are computed once. Stores needs all the fields above.
+	lastCommand        func() string
+	isWorker, runsOnce func() bool
+	stores             func() []*candidate
+}
+
+func newCandidate(service types.ServiceConfig) *candidate {
+	c := &candidate{ServiceConfig: service, store: systemOf(service)}
+	c.lastCommand = sync.OnceValue(c.findLastCommand)
+	c.isWorker = sync.OnceValue(func() bool { return hasWord(c.Name+" "+c.lastCommand(), workerWords...) })
+	c.runsOnce = sync.OnceValue(c.looksLikeJob)
+	c.stores = sync.OnceValue(c.findStores)
+	return c
 }
 
 // candidatesOf returns the named services, in that order.
 func candidatesOf(project *types.Project, names []string) []*candidate {
-	all := xslices.Map(names, func(name string) *candidate {
-		return &candidate{ServiceConfig: project.Services[name], store: systemOf(project.Services[name])}
+	all := xslices.Map(names, func(name string) *candidate { return newCandidate(project.Services[name]) })
+	hostNames := xslices.Map(all, func(c *candidate) []string {
+		return append(hostOf(c.ServiceConfig, project).Aliases, c.Name, c.Hostname)
 	})
 	dialed := map[*candidate][]int{}
 	for _, c := range all {
 		hosts := namedHosts(c.ServiceConfig)
-		for _, other := range all {
+		for i, other := range all {
 			_, uses := c.DependsOn[other.Name]
-			for _, name := range append(hostOf(other.ServiceConfig, project).Aliases, other.Name, other.Hostname) {
+			for _, name := range hostNames[i] {
 				port, named := hosts[name]
 				uses = uses || named
 				if port != 0 && c.program() != other.program() { // Peers may have a port of their own.
@@ -153,16 +169,12 @@ func (c *candidate) isReplica() bool {
 		slices.ContainsFunc(slices.Collect(maps.Keys(c.Environment)), namesPrimary)
 }
 
-// lastCommand returns what the service finally runs, up to the first flag.
-func (c *candidate) lastCommand() string {
+// findLastCommand returns what the service finally runs, up to the first flag.
+func (c *candidate) findLastCommand() string {
 	script := strings.NewReplacer("sh -c ", ";", "\\\n", " ", "2>&1", "").Replace(commandOf(c.ServiceConfig))
 	script = strings.TrimRight(script, "; \n")
 	last, _, _ := strings.Cut(script[strings.LastIndexAny(script, ";&\n")+1:], " -")
 	return last
-}
-
-func (c *candidate) isWorker() bool {
-	return hasWord(c.Name+" "+c.lastCommand(), workerWords...)
 }
 
 func (c *candidate) isTool() bool {
@@ -174,8 +186,8 @@ func (c *candidate) isTool() bool {
 	return c.isCalled(accessoryWords) && !servesData
 }
 
-// runsOnce reports whether the service is expected to exit.
-func (c *candidate) runsOnce() bool {
+// looksLikeJob reports whether the service is expected to exit.
+func (c *candidate) looksLikeJob() bool {
 	awaits := func(other *candidate) bool {
 		return other.DependsOn[c.Name].Condition == types.ServiceConditionCompletedSuccessfully
 	}
@@ -195,8 +207,8 @@ func (c *candidate) runsOnce() bool {
 	return len(c.uses) > 0 && (setsUp || clientProgram.MatchString(command))
 }
 
-// stores returns the stores that the service uses, itself or through a job or a proxy.
-func (c *candidate) stores() []*candidate {
+// findStores returns the stores that the service uses, itself or through a job or a proxy.
+func (c *candidate) findStores() []*candidate {
 	passes := func(other *candidate) bool { return other.runsOnce() || other.isCalled(toolWords) }
 	used := reachable([]*candidate{c}, func(from, _ *candidate) bool { return from == c || passes(from) })
 	return xslices.Filter(used, func(other *candidate) bool { return other.store != nil && !passes(other) })
@@ -204,10 +216,14 @@ func (c *candidate) stores() []*candidate {
 
 // reachable returns the other services that a group uses, directly or not, over the links that follow accepts.
 func reachable(group []*candidate, follow func(from, to *candidate) bool) []*candidate {
-	found := slices.Clone(group)
+	found, seen := slices.Clone(group), map[*candidate]bool{}
+	for _, c := range group {
+		seen[c] = true
+	}
 	for i := 0; i < len(found); i++ {
 		for _, to := range found[i].uses {
-			if follow(found[i], to) && !slices.Contains(found, to) {
+			if !seen[to] && follow(found[i], to) {
+				seen[to] = true
 				found = append(found, to)
 			}
 		}

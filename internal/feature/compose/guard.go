@@ -20,6 +20,16 @@ import (
 // maxReferences limits the uses of include and extends.file in one project.
 const maxReferences = 1000
 
+// maxServices limits a project, whose services are compared with each other.
+const maxServices = 500
+
+func checkServices(count int) error {
+	if count > maxServices {
+		return fmt.Errorf("the project defines at least %d services, but the limit is %d; use a file with only those of the test", count, maxServices)
+	}
+	return nil
+}
+
 // maxDotEnv limits the size of a .env file, in bytes.
 const maxDotEnv = 256 << 10
 
@@ -73,6 +83,7 @@ type guard struct {
 	// projectDirs are the values of include's project_directory, before interpolation.
 	projectDirs map[string]bool
 	references  int
+	services    int // in the files that have been checked
 	err         error
 }
 
@@ -125,7 +136,10 @@ func (g *guard) check(path string) error {
 		return err
 	}
 	g.addDir(filepath.Dir(path))
-	var file struct{ Include []any }
+	var file struct {
+		Include  []any
+		Services any // A stricter type could hide the includes of a file that compose-go accepts.
+	}
 	if yaml.Unmarshal(content, &file) != nil {
 		return nil // compose-go reports syntax errors.
 	}
@@ -135,7 +149,9 @@ func (g *guard) check(path string) error {
 			g.projectDirs[dir] = true
 		}
 	}
-	return nil
+	services, _ := file.Services.(map[string]any)
+	g.services += len(services)
+	return checkServices(g.services)
 }
 
 func (g *guard) addDir(dir string) {

@@ -74,7 +74,7 @@ func readDetails(path string) (types.ConfigDetails, error) {
 // cycles takes exponential time.
 func projectOf(model map[string]any, details types.ConfigDetails, named []string) (*types.Project, error) {
 	services, _ := model["services"].(map[string]any)
-	if err := checkSize(services); err != nil {
+	if err := checkServices(len(services)); err != nil { // The guard sees only the first document of a file.
 		return nil, err
 	}
 	profiles := xslices.Map(strings.Split(details.Environment[consts.ComposeProfiles], ","), strings.TrimSpace)

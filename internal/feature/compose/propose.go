@@ -56,11 +56,11 @@ func Propose(compose string) (_ Proposal, err error) {
 	if !suite {
 		roles = classify(all)
 	}
+	if tested := len(nodesOf(roles)); tested > cluster.MaxNodes {
+		return Proposal{}, fmt.Errorf("%s has %d services to test, but the limit is %d; give some a profile to omit them", compose, tested, cluster.MaxNodes)
+	}
 	roles = withReplicas(inStartOrder(roles))
 	nodes, servers := nodesOf(roles), nodesOf(roles, asServer)
-	if len(nodes) > cluster.MaxNodes {
-		return Proposal{}, fmt.Errorf("%s has %d services to test, but the limit is %d; give some a profile to omit them", compose, len(nodes), cluster.MaxNodes)
-	}
 	c := Config{File: filepath.Base(compose), Serves: func(i int) bool { return !suite && slices.Contains(servers, nodes[i]) }}
 	for _, node := range nodes {
 		entry := node.Name

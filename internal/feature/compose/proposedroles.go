@@ -83,7 +83,7 @@ func freeName(r proposedRole, taken []proposedRole) string {
 // roleTable lists all services by their purpose.
 func roleTable(roles []proposedRole, all []*candidate) string {
 	rest := without(all, nodesOf(roles))
-	jobs := xslices.Filter(rest, (*candidate).runsOnce)
+	jobs := xslices.Filter(rest, (*candidate).looksLikeJob)
 	roles = append(slices.Clip(roles), proposedRole{"", asJob, jobs}, proposedRole{"", asAuxiliary, without(rest, jobs)})
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)

@@ -57,6 +57,10 @@ func TestManyDependencies(t *testing.T) {
 	if _, err := composeTarget(t, `nodes: ["s0:80"]`, ladder(501)); err == nil || !strings.Contains(err.Error(), "the limit is 500") {
 		t.Errorf("too many services: %v", err)
 	}
+	_, err := composeTarget(t, `nodes: ["s0:80"]`, "include: [a.yaml, b.yaml, never-read.yaml]", "a.yaml", ladder(1), "b.yaml", ladder(500))
+	if err == nil || !strings.Contains(err.Error(), "the limit is 500") {
+		t.Errorf("too many included services: %v", err)
+	}
 }
 
 const replicated = `services:
