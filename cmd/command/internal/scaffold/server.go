@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // serverFile is the name of the target file that is proposed for a Go main package.
@@ -21,6 +22,8 @@ const maxOthers = 10
 type server struct {
 	Name, Package string
 	Others        []string
+	// NeedsDocker means that on this platform, the package runs in Docker once it has extra ports.
+	NeedsDocker bool
 }
 
 // proposeServer creates serverFile or serverTest if the module around s.Dir seems to have a server.
@@ -36,6 +39,8 @@ func (s *scaffold) proposeServer() error {
 	s.Server = server{Name: gobuild.Name(dirs[0]), Package: s.relative(dirs[0])}
 	s.Server.Others = xslices.Map(dirs[1:min(len(dirs), 1+maxOthers)], s.relative)
 	if s.Go {
+		world, _, _ := worldrules.Host.Choose(worldrules.Target{Package: true, Ports: true, Containable: true}, "") // It asks for no world.
+		s.Server.NeedsDocker = world == worldrules.Docker
 		s.note("%s tests your main package %q, and is skipped until you edit its parts marked REPLACE.", serverTest, s.Server.Package)
 		return s.render(serverTest)
 	}

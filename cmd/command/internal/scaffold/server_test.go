@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
@@ -72,5 +73,26 @@ func TestGoTestRunsTheModulesServer(t *testing.T) {
 	formatted, err := format.Source(text)
 	if string(formatted) != string(text) || !strings.Contains(string(text), "\tPackage: \"../cmd/kvd\",") {
 		t.Errorf("the test is not formatted (%v), or runs another package:\n%s", err, text)
+	}
+}
+
+func TestGoTestLinksDockerWhereExtraPortsNeedIt(t *testing.T) {
+	host := worldrules.Host
+	t.Cleanup(func() { worldrules.Host = host })
+	for system, want := range map[string]bool{"darwin": true, "linux": false} {
+		worldrules.Host = worldrules.Platform{OS: system, Arch: "arm64"}
+		root := tree(t, map[string]string{"go.mod": "module kv", "main.go": "package main"})
+		s := &scaffold{Options: Options{Dir: filepath.Join(root, "faulttest"), Go: true}}
+		if err := s.writeSources(); err != nil {
+			t.Fatal(err)
+		}
+		text, err := os.ReadFile(filepath.Join(s.Dir, serverTest))
+		if err != nil {
+			t.Fatal(err)
+		}
+		formatted, _ := format.Source(text)
+		if string(formatted) != string(text) || strings.Contains(string(text), "rashomontest/containers") != want {
+			t.Errorf("on %s, the test is:\n%s", system, text)
+		}
 	}
 }
