@@ -125,3 +125,26 @@ func TestHealthChecksAreCounted(t *testing.T) {
 		})
 	}
 }
+
+func TestNodeIsRestartedThroughoutTheStartup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const exits = 30
+		var s *Startup
+		s = NewStartup(cluster.Spec{Services: cluster.Services{Restarts: map[string]int{"n1": math.MaxInt32}}}, World{
+			StartNode: func(_ context.Context, node cluster.Node) error {
+				if n, _ := s.RestartsOf(node); n < exits {
+					time.AfterFunc(time.Second, func() { s.NodeExited(node, "exit status 1") })
+				}
+				return nil
+			},
+			Report: func(string, ...any) {},
+		})
+		s.NodeExited("n1", "exit status 1")
+		time.Sleep(time.Hour)
+		if n, status := s.RestartsOf("n1"); n != exits || status != "exit status 1" {
+			t.Errorf("got %d restarts, the last after %q", n, status)
+		}
+		s.Dismiss()
+		s.Wait()
+	})
+}
