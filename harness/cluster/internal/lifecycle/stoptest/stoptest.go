@@ -18,8 +18,8 @@ import (
 const idle = `echo ready; while :; do sleep 0.05; done`
 
 // saving is an entry script that needs its server for a while after the signal.
-const saving = `trap 'sleep 0.3; echo saved; kill $server; wait; exit 0' TERM
-sh -c "trap 'echo ended; exit' TERM; ` + idle + `" & server=$!; wait`
+const saving = `trap 'sleep 0.3; echo saved; kill $!; wait; exit 0' TERM
+sh -c "trap 'echo ended; exit' TERM; ` + idle + `" & wait`
 
 const ownSignal = "has its own signal"
 
