@@ -32,8 +32,8 @@ func TestKindsCallNoFunctionOfTheUser(t *testing.T) {
 		want   worldrules.Target
 	}{
 		"command":         {system{Command: "a", Args: args}, worldrules.Target{Separate: true}},
-		"image":           {system{Image: "a", Args: args}, worldrules.Target{Separate: true, ImageOnly: true}},
-		"package":         {system{Package: "./a", Args: args}, worldrules.Target{Package: true}},
+		"image":           {system{Image: "a", Args: args}, worldrules.Target{Separate: true, ImageOnly: true, Containable: true}},
+		"package":         {system{Package: "./a", Args: args}, worldrules.Target{Package: true, Containable: true}},
 		"main":            {system{Main: main}, worldrules.Target{Main: true}},
 		"a later main":    {system{Roles: roles{db, {Name: "api", Main: main}}}, worldrules.Target{Separate: true, Main: true}},
 		"a later package": {system{Roles: roles{db, {Name: "api", Package: "./a"}}}, worldrules.Target{Package: true}},
