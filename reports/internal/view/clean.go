@@ -35,6 +35,7 @@ func Enter(e Entry) Cleaned {
 		e.Run, run.History.Packed = &shown, nil
 	}
 	run.History.Operations, run.Steps, result.Violations = nil, nil, nil
+	result.Orders = nil // They hold the user's own values, which no report shows.
 	run.Events = slices.Clone(run.Events)
 	for i := range run.Events {
 		lines := strings.FieldsFunc(run.Events[i].Reason, func(r rune) bool { return r == '\n' })

@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/anishathalye/porcupine"
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -107,6 +108,14 @@ func TestCleanTextStays(t *testing.T) {
 	}
 }
 
+func TestOrdersDoNotEnter(t *testing.T) {
+	e := staleRaft()
+	e.Result.Orders = [][]porcupine.Operation{{{Input: "\x1b[2J"}}}
+	if orders := Enter(e).Result.Orders; orders != nil {
+		t.Errorf("the orders %v have entered", orders)
+	}
+}
+
 // Texts hide in no field that is not exported, which none can clean.
 func TestNoTextIsHidden(t *testing.T) {
 	var look func(at string, of reflect.Type)
@@ -114,6 +123,9 @@ func TestNoTextIsHidden(t *testing.T) {
 		switch of.Kind() {
 		case reflect.Pointer, reflect.Slice:
 			if of == reflect.TypeFor[*history.Packed]() { // which enter unpacks
+				return
+			}
+			if at == "Result.Orders" { // See TestOrdersDoNotEnter.
 				return
 			}
 			look(at, of.Elem())
