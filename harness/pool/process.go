@@ -165,7 +165,7 @@ func (p *process) try(o Order, limit time.Duration) (checker.Result, error) {
 // printed returns the output of a process that has ended, with the secrets of its trial masked.
 func (p *process) printed() (stdout, stderr string) {
 	set, stdout := secrets.Announced(p.answer.String())
-	return set.Mask(stdout), set.Mask(p.said.String())
+	return set.MaskPrinted(stdout), set.MaskPrinted(p.said.String())
 }
 
 var why = regexp.MustCompile(`(?m)^(panic|fatal error|runtime|SIG[A-Z]+): .*$`)

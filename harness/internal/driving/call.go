@@ -179,8 +179,8 @@ func (r *Runner) conclude(run *driverrun.Run, d *drivers.Driver, err error, text
 		run.Outcome = history.OK
 		return
 	}
-	run.Failure = r.Secrets.Mask(err.Error())
-	run.Lines = lastLines(r.Secrets.Mask(text))
+	run.Failure = r.Secrets.MaskPrinted(err.Error())
+	run.Lines = lastLines(r.Secrets.MaskPrinted(text))
 	switch {
 	case errors.As(err, new(drivers.NotStarted)):
 		run.Outcome = history.Fail

@@ -100,7 +100,7 @@ func (r *Runner) saveLog(run driverrun.Run, text string, shortened bool) error {
 		return nil
 	}
 	*spent += max(len(text), blockSize)
-	return os.WriteFile(filepath.Join(r.logs(), run.LogName()), []byte(r.Secrets.Mask(text)), 0o666)
+	return os.WriteFile(filepath.Join(r.logs(), run.LogName()), []byte(r.Secrets.MaskPrinted(text)), 0o666)
 }
 
 // Warnings describes the limits that were reached. Call it after Close.

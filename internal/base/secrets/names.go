@@ -29,16 +29,22 @@ var (
 	userFlag     = regexp.MustCompile(`(\bcurl (?:.*? )?(?:-u|--user) ['"]?)[^\s'"]+`)
 )
 
+// These match a value after its name, in any kind of text.
+var (
+	quotedValue = regexp.MustCompile(`(?i)(` + secretName + `(?:\\?["'])?\s*[:=]\s*)(?:` + quotedSecret + `)`)
+	plainValue  = regexp.MustCompile(`(?i)(` + secretName + `(?: *:[ \t]*|=| = ))` + plainSecret)
+	flagValue   = regexp.MustCompile(`(?i)((?:(?:^|\s)--?[\w.-]*` + secretName + `|requirepass|masterauth) +)(?:` + quotedSecret + `|[^\s=-]\S*)`)
+)
+
 // patterns match a credential. The first group precedes it, and the second, if any, follows it.
 var patterns = []*regexp.Regexp{
 	userinfo, mysqlAddress, parameter, userFlag,
-	regexp.MustCompile(`(?i)^((?:hello \d+ )?auth ).*?( => |$)`),                                                                     // a Redis step
-	regexp.MustCompile(`(\bAUTH2? )[^\s=]\S*(?: [^\s=]\S*)?`),                                                                        // AUTH within a command
-	regexp.MustCompile(`(?i)(` + secretName + `\\?"\s*:\s*)(?:\[[^\]]*\]?|[-\d.]+)`),                                                 // a JSON list or number
-	regexp.MustCompile(`(?i)(` + secretName + `(?:\\?["'])?\s*[:=]\s*)(?:` + quotedSecret + `)`),                                     // a quoted value
-	regexp.MustCompile(`(?i)(` + secretName + `(?: *:[ \t]*|=| = ))` + plainSecret),                                                  // a key or a parameter
-	regexp.MustCompile(`(?i)(` + secretName + ` +)'[^']*'?`),                                                                         // SQL
-	regexp.MustCompile(`(?i)((?:(?:^|\s)--?[\w.-]*` + secretName + `|requirepass|masterauth) +)(?:` + quotedSecret + `|[^\s=-]\S*)`), // a flag
+	regexp.MustCompile(`(?i)^((?:hello \d+ )?auth ).*?( => |$)`),                     // a Redis step
+	regexp.MustCompile(`(\bAUTH2? )[^\s=]\S*(?: [^\s=]\S*)?`),                        // AUTH within a command
+	regexp.MustCompile(`(?i)(` + secretName + `\\?"\s*:\s*)(?:\[[^\]]*\]?|[-\d.]+)`), // a JSON list or number
+	quotedValue, plainValue,
+	regexp.MustCompile(`(?i)(` + secretName + ` +)'[^']*'?`), // SQL
+	flagValue,
 }
 
 // MaskNamed replaces what looks like a credential, by its name or its position, with asterisks.

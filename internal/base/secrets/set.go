@@ -82,7 +82,7 @@ func (s *Set) add(before, value, after string) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	bare := scheme.ReplaceAllString(strings.Trim(value, `\"',;`), "")
+	bare := bareOf(value)
 	if ordinary.MatchString(bare) {
 		s.store(before, value, after)
 		return
@@ -142,6 +142,36 @@ func (s *Set) Mask(text string) string {
 	}
 	return mask(text, userinfo, mysqlAddress, parameter)
 }
+
+// MaskPrinted is Mask for what a user's code has printed, which may have secrets that the Set has never seen. It also masks a
+// value that follows a secret's name, unless it is ordinary, like a word of a sentence.
+func (s *Set) MaskPrinted(text string) string {
+	var masked strings.Builder
+	for line := range strings.Lines(s.Mask(text)) {
+		if hasHint(line) {
+			for _, pattern := range []*regexp.Regexp{quotedValue, plainValue, flagValue} {
+				line = maskUnusual(line, pattern)
+			}
+		}
+		masked.WriteString(line)
+	}
+	return masked.String()
+}
+
+// maskUnusual masks the values that a pattern finds in a line, except for ordinary ones and those that are masked already.
+func maskUnusual(line string, pattern *regexp.Regexp) string {
+	return pattern.ReplaceAllStringFunc(line, func(match string) string {
+		before := pattern.FindStringSubmatch(match)[1]
+		value := strings.TrimSuffix(match[len(before):], "\n")
+		if bare := bareOf(value); ordinary.MatchString(strings.Trim(bare, "*.:)")) || aboutSecret.MatchString(before) {
+			return match
+		}
+		return before + "***" + match[len(before)+len(value):]
+	})
+}
+
+// bareOf returns a value without quotes, punctuation and an authentication scheme.
+func bareOf(value string) string { return scheme.ReplaceAllString(strings.Trim(value, `\"',;`), "") }
 
 // MaskError returns err, or an error that wraps it if its message needs masking.
 func (s *Set) MaskError(err error) error {

@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -51,5 +52,25 @@ func TestMaskFileAcrossBlocks(t *testing.T) {
 	content, err := os.ReadFile(file.Name())
 	if got := strings.TrimPrefix(string(content), padding); got != "********* *********" {
 		t.Errorf("got %.50q, %v", got, err)
+	}
+}
+
+func TestMaskPrinted(t *testing.T) {
+	var set *Set
+	for text, want := range map[string]string{
+		"API_TOKEN=Zq9print22\nnext":          "API_TOKEN=***\nnext",
+		"Authorization: Bearer Zq9hdr33 sent": "Authorization: *** sent",
+		`{"password": "Zq9 quoted", "n": 1}`:  `{"password": ***, "n": 1}`,
+		"password: 'Zq9 unclosed\nnext":       "password: ***\nnext",
+		"tool --token Zq9flag44 -v":           "tool --token *** -v",
+		"get token: connection refused":       "",
+		"fencing token: 1234, want token=17":  "",
+		"no token: unavailable.":              "",
+		"--token-file=/run/Store1":            "",
+		"password=**************":             "",
+	} {
+		if got := set.MaskPrinted(text); got != cmp.Or(want, text) {
+			t.Errorf("%q gives %q", text, got)
+		}
 	}
 }
