@@ -63,6 +63,30 @@ func TestPlayWithGoroutineThatOutlivesTheFunction(t *testing.T) {
 	}
 }
 
+// The context ends before the cleanup functions run.
+func TestPlayWithContextThatIsCanceledDuringTheCleanup(t *testing.T) {
+	testtier.Full(t, "builds the test for the simulation")
+	for name, test := range map[string]struct {
+		inGoroutine bool
+		want        string
+	}{"goroutine": {true, `PASS`}, "cleanup": {false, `FAIL.*context canceled`}} {
+		t.Run(name, func(t *testing.T) {
+			setFlag(t, "rashomon.seeds", "1")
+			logs, failures := played(t, scripted(false), func(s *rashomontest.Scenario) {
+				must(s, s.Write("n1", "x", 1))
+				complain := func() { s.Error(s.Context().Err()) }
+				s.Cleanup(func() { time.Sleep(time.Second) })
+				if test.inGoroutine {
+					context.AfterFunc(s.Context(), complain)
+				} else {
+					s.Cleanup(complain)
+				}
+			})
+			wantMatches(t, logs+failures, test.want)
+		})
+	}
+}
+
 func TestPlayKeepsArtifacts(t *testing.T) {
 	testtier.Full(t, "builds the test for the simulation")
 	if flag.Lookup("test.artifacts").Value.String() == "true" {
@@ -124,13 +148,14 @@ func TestPlayMasksAllThatItsFunctionPrints(t *testing.T) {
 				t.Log("the test logs " + secret)
 				fmt.Println("it prints " + secret)
 				fmt.Fprintln(os.Stderr, "it complains of "+secret)
+				t.Log("Authorization: Bearer CANARY-issued-later")
 				end(s)
 			})
 			wantMatches(t, logs+failures, `refused \*{11}`)
 			texts := filesBelow(t, "rashomon-runs")
 			texts["the output"] = logs + failures
 			for name, text := range texts {
-				if strings.Contains(text, secret) {
+				if strings.Contains(text, "CANARY") {
 					t.Errorf("%s has the secret", name)
 				}
 			}

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"runtime"
 	"strings"
 	"time"
 )
@@ -19,14 +20,32 @@ func (r *Run) expectLateFailure() {
 	r.late = lateFailure{expected: r.failure == "", since: time.Now()}
 }
 
-// failLate records a failure after the function has returned. The caller holds r.mu.
+// followsFromReturn reports whether a goroutine has failed because the function's return has canceled the scenario's context,
+// and so its requests. That says nothing about the system. A cleanup function that uses the context is a mistake in the test.
 //
-// The return cancels the scenario's context, and so the requests that were under way. That says nothing about the system.
 // Assertions pass only text, so the error is recognized by the word that packages context and net, and gRPC, have for it.
+// The caller holds r.mu.
+func (r *Run) followsFromReturn(text string) bool {
+	hasReturned := r.late.expected || r.own.Err() != nil && r.ctx.Err() == nil
+	return hasReturned && strings.Contains(strings.ToLower(text), "canceled") && !inCleanup()
+}
+
+// inCleanup reports whether this is the goroutine that calls the cleanup functions.
+func inCleanup() bool {
+	counters := make([]uintptr, 64)
+	frames := runtime.CallersFrames(counters[:runtime.Callers(2, counters)])
+	for more := true; more; {
+		var frame runtime.Frame
+		if frame, more = frames.Next(); strings.HasSuffix(frame.Function, "/scenario.(*Run).cleanUp") {
+			return true
+		}
+	}
+	return false
+}
+
+// failLate records a failure after the function has returned. The caller holds r.mu.
 func (r *Run) failLate(text string) {
-	if strings.Contains(strings.ToLower(text), "canceled") {
-		_, _ = fmt.Fprintf(r.Output(), "warning: ignored, because the scenario's function had returned and ended its context: %s\n", text)
-	} else if r.late.text == "" {
+	if r.late.text == "" {
 		after := time.Since(r.late.since).Round(time.Millisecond)
 		r.late.text = fmt.Sprintf("%s (in a goroutine, %v after the scenario's function had returned)", text, after)
 	}

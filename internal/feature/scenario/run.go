@@ -163,6 +163,8 @@ func (r *Run) fail(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
+	case r.followsFromReturn(text):
+		_, _ = fmt.Fprintf(r.Output(), "warning: ignored, because the scenario's function had returned and ended its context: %s\n", text)
 	case r.late.expected:
 		r.failLate(text)
 	case r.ctx.Err() != nil:
