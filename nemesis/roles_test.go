@@ -81,7 +81,7 @@ func TestSelectorErrors(t *testing.T) {
 		"partition:clients:port=a":   "only to links between nodes",
 		"kill:n1:role=db":            "role= does not apply",
 		"kill:role=a:role=b":         "given twice",
-		"partition:to=":              "needs a name",
+		"partition:to=":              "needs a lower-case name",
 		"lostreply:clients:port=a":   "only to links between nodes",
 		"lostreply:quiet=1s":         "does not apply to lostreply",
 		"rooms:n1/n2:to=db":          "to= does not apply",

@@ -267,7 +267,7 @@ func (p page) problems() (all []string) {
 	return all
 }
 
-// explainedFailures adds a likely cause to the failures of a workload whose requests have no key.
+// explainedFailures adds a likely cause to the failures of a workload whose requests have no key, unless they have reached an object.
 func (p page) explainedFailures(look harness.Look) []string {
 	const advice = "; the key of these requests is empty, because the %s workload has only one object, so give that a name: " +
 		"write %[1]s{{.Key}} in place of {{.Key}}, or add such a prefix in a client program"
@@ -275,8 +275,10 @@ func (p page) explainedFailures(look harness.Look) []string {
 	hasKeys := slices.ContainsFunc(look.Operations, func(o history.Operation) bool {
 		return o.Key != "" || !o.Input.IsInts() // A structured input has its own keys.
 	})
-	if p.ofFile && len(all) > 0 && !hasKeys {
-		all[0] = reports.Clean(all[0], 350) + fmt.Sprintf(advice, look.Workload)
+	isRefused := slices.ContainsFunc(look.Operations, func(o history.Operation) bool { return o.Outcome != history.OK })
+	hasData := slices.ContainsFunc(look.Operations, func(o history.Operation) bool { return o.Output.Len() > 0 })
+	if p.ofFile && len(all) > 0 && !hasKeys && (isRefused || !hasData) {
+		all[0] = strings.TrimSuffix(reports.Clean(all[0], 350), ".") + fmt.Sprintf(advice, look.Workload)
 	}
 	return all
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -32,5 +34,16 @@ func TestAdviceOnAnEmptyKey(t *testing.T) {
 		if strings.Contains(advice, "counter{{.Key}}") != explained {
 			t.Errorf("key %q: got %s", key, advice)
 		}
+	}
+}
+
+func TestNoAdviceOnAnEmptyKeyThatWorks(t *testing.T) {
+	look := harness.Look{Workload: "counter", Restart: 2, Operations: []history.Operation{
+		{Kind: history.Increment, Input: history.Ints(1), Node: "n1", Outcome: history.OK},
+		{Kind: history.Read, Node: "n1", Outcome: history.OK, Output: history.Ints(2)},
+	}, Result: checker.Result{Verdict: checker.Invalid, Violations: []anomaly.Violation{{Sentence: "The counter is at most 1."}}}}
+	problems := page{Examination: harness.Examination{Looks: []harness.Look{look}}, ofFile: true}.problems()
+	if len(problems) != 1 || strings.Contains(problems[0], "{{.Key}}") {
+		t.Errorf("got %q", problems)
 	}
 }

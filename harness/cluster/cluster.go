@@ -496,7 +496,7 @@ func (s Spec) Validate() error {
 			return fmt.Errorf("%q has a role but is not a node", node)
 		}
 		if !nodeName.MatchString(role) {
-			return fmt.Errorf("invalid role name %q for %s (want a word such as router)", role, node)
+			return fmt.Errorf("invalid role name %q for %s (want a lower-case word such as router)", role, node)
 		}
 	}
 	if len(s.Ports) > MaxPorts {

@@ -86,7 +86,7 @@ func (p *pairing) rebase(named time.Duration) string {
 			m.time, m.unit = times.offset(m.stamp(), unit), nanoseconds
 		}
 	}
-	start := time.UnixMilli(int64(times.first.float() * float64(unit) / 1e6))
+	start := time.UnixMilli(int64(math.Round(times.first.float() * float64(unit) / 1e6)))
 	if start.Unix() < firstEpochSecond || start.Unix() > lastEpochSecond {
 		return fmt.Sprintf("Times were read as %s, and are shown from the first operation.", unitNames[unit])
 	}

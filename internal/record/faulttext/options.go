@@ -172,7 +172,7 @@ func cutSelector(parts []string) (rest []string, s Selector, err error) {
 		case *f.value != "":
 			return nil, s, givenTwice(f.key)
 		case value == "", f.key == roleKey && !roleName.MatchString(value):
-			return nil, s, fmt.Errorf("%s= needs a name, such as db or peer", f.key)
+			return nil, s, fmt.Errorf("%s= needs a lower-case name, such as db or peer", f.key)
 		default:
 			*f.value = value
 		}
