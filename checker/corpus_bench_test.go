@@ -17,6 +17,8 @@ const (
 	corpusHard, corpusNoticeable = time.Second, 100 * time.Millisecond
 	// corpusTolerance is the ratio of times above which the checker counts as slower.
 	corpusTolerance = 1.1
+	// corpusRuns is how often a check that decides is timed.
+	corpusRuns = 5
 )
 
 // A corpusWay is a way to use the checker.
@@ -83,7 +85,12 @@ func compete(b *testing.B, from source) []rivalry {
 			limit = max(limit, 4*theirs.time)
 		}
 		r := rivalry{source: from, way: way, theirs: theirs}
-		r.ours = costOf(b.Context(), limit, func(ctx context.Context) Verdict { return way.check(ctx, s) })
+		check := func(ctx context.Context) Verdict { return way.check(ctx, s) }
+		r.ours = costOf(b.Context(), limit, check)
+		for range corpusRuns - 1 { // They take turns, so that both meet the same changes in the machine's speed.
+			r.theirs.repeat(b.Context(), byPorcupine(s.Model, s.Operations))
+			r.ours.repeat(b.Context(), check)
+		}
 		// Porcupine runs again if it was stopped too early to show the speedup.
 		needed := time.Duration(1.1 * way.speedup * float64(r.ours.time))
 		if theirs.verdict == Unknown && r.ours.verdict != Unknown && needed > theirs.time {

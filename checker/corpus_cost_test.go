@@ -33,14 +33,7 @@ func (c cost) milliseconds() float64 { return c.time.Seconds() * 1000 }
 
 func (c cost) mebibytes() float64 { return float64(c.bytes) / (1 << 20) }
 
-// A check that decides is repeated up to costRepeats times, until it has taken costRepeatFor in total.
-const (
-	costRepeats   = 5
-	costRepeatFor = 2 * time.Second
-)
-
-// costOf measures a check, and cancels it after a limit. The time is the least of the
-// repetitions, and the memory is that of the first.
+// costOf measures a check, and cancels it after a limit.
 func costOf(ctx context.Context, limit time.Duration, check func(context.Context) Verdict) cost {
 	debug.FreeOSMemory()
 	before := resetPeak()
@@ -49,14 +42,18 @@ func costOf(ctx context.Context, limit time.Duration, check func(context.Context
 	if before > 0 {
 		c.bytes = max(peakResident()-before, int64(os.Getpagesize()))
 	}
-	total := c.time
-	for n := 1; n < costRepeats && total < costRepeatFor && c.verdict != Unknown; n++ {
-		runtime.GC()
-		_, took := timeCheck(ctx, limit, check)
-		c.time = min(c.time, took)
-		total += took
-	}
 	return c
+}
+
+// repeat runs a check that has decided again, and keeps the lesser time.
+func (c *cost) repeat(ctx context.Context, check func(context.Context) Verdict) {
+	if c.verdict == Unknown {
+		return
+	}
+	runtime.GC()
+	if verdict, took := timeCheck(ctx, max(corpusPatience, 2*c.time), check); verdict == c.verdict {
+		c.time = min(c.time, took)
+	}
 }
 
 // timeCheck runs a check once. The time that a cancelled check takes to return is not counted.

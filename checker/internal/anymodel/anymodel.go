@@ -9,7 +9,7 @@
 // (search.NewDepthFirst); and one breadth first (search.NewGeneric). They take turns, and
 // leave Porcupine a processor. If one is idle, the first of them tries for half a
 // millisecond at once. Searches that hold much memory would slow Porcupine down even so,
-// and therefore rest half of the time while it runs.
+// and therefore rest most of the time while it runs.
 //
 // An order that one of the three finds is one. That there is none, Porcupine must say, or
 // both searches. If two contradict each other, there is no verdict. Who was stopped, or has

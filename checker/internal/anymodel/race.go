@@ -33,9 +33,11 @@ type race struct {
 
 const (
 	// headStart is how long Porcupine is left alone. That suffices for most histories, which then cost nothing more.
-	headStart = 5 * time.Millisecond
+	headStart = 100 * time.Millisecond
 	// Searches that hold more than lightBytes take the processors' caches and the time of the garbage collector from Porcupine.
 	lightBytes = 8 << 20
+	// heavyRest is how many times longer such a search rests than it has run.
+	heavyRest = 3
 	// turnEffort is that of a few milliseconds, after which a search may rest.
 	turnEffort = 1 << 15
 )
@@ -171,7 +173,7 @@ func (a *attempt) Run(_ context.Context, effort int) (over bool) {
 	return true
 }
 
-// turn runs the search, and reports whether it is over. One that hinders Porcupine then rests for as long as that took.
+// turn runs the search, and reports whether it is over. One that hinders Porcupine then rests.
 func (a *attempt) turn(effort int) (over bool) {
 	began := time.Now()
 	if a.search.Run(a.ctx, effort) {
@@ -179,7 +181,7 @@ func (a *attempt) turn(effort int) (over bool) {
 	}
 	if a.search.Bytes() > lightBytes {
 		select {
-		case <-time.After(time.Since(began)):
+		case <-time.After(heavyRest * time.Since(began)):
 		case <-a.race.asked:
 		case <-a.ctx.Done():
 		}
