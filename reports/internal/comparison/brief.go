@@ -40,7 +40,7 @@ func (c Comparison) briefWith(table view.Grid, shown int) string {
 	c.writeSentences(&w)
 	if shown > 0 {
 		view.Grid{Columns: table.Columns, Sections: table.Sections[:shown]}.WriteText(&w)
-		if legend := lossLegend(c.blocks()[:shown]); legend != "" {
+		for _, legend := range legends(c.blocks()[:shown]) {
 			view.WriteWrapped(&w, "", 2, legend)
 		}
 		note := sampleNote(c.blocks()[:shown])

@@ -306,7 +306,7 @@ type blockRow struct {
 
 func (r blockRow) label() string {
 	if r.NoLeader {
-		return r.system + " (no known leader)"
+		return r.system + " " + randomNode
 	}
 	return r.system
 }

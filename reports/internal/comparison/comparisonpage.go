@@ -41,7 +41,7 @@ func NewPage(path string, c Comparison) (view.Page, error) {
 	}
 	overview := view.Comparison{
 		Banner: c.banner(), Sentences: c.sentences(), Grids: c.grids(), Facts: c.facts(), Times: c.timelines(), Stale: c.stalePlots(),
-		Samples:  strings.TrimSpace(lossLegend(c.blocks()) + " " + sampleNote(c.blocks())),
+		Samples:  strings.Join(append(legends(c.blocks()), sampleNote(c.blocks())), " "),
 		Warnings: c.warnings(), Claims: c.claimsTable(), Lost: c.lostWrites(path), Lags: c.lagPlots(),
 		Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command,
 	}

@@ -16,7 +16,7 @@ func TestLossLegendExplainsTheFullestCell(t *testing.T) {
 		"5 (36 ms): 5 writes proven lost, acknowledged within 36 ms.":                      {row(5, 5, 0.036)},
 		"1–5 (36 ms): 1 write proven lost, and perhaps all 5 acknowledged in those 36 ms.": {row(46, 47, 0), row(1, 5, 0.036)},
 	} {
-		if got := lossLegend([]block{{rows: rows}}); got != want {
+		if got := lossLegend(rows); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -3,6 +3,7 @@ package comparison
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -28,8 +29,8 @@ func (c Comparison) writeScreen(w io.Writer) {
 		grid.WriteText(w)
 		fmt.Fprintln(w)
 	}
-	if legend := lossLegend(c.blocks()); legend != "" {
-		view.WriteWrapped(w, "", 2, legend)
+	if sentences := legends(c.blocks()); len(sentences) > 0 {
+		view.WriteWrapped(w, "", 2, strings.Join(sentences, " "))
 		fmt.Fprintln(w)
 	}
 	for _, fact := range c.facts() {

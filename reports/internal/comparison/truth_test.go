@@ -199,7 +199,7 @@ func TestScreenOfScripts(t *testing.T) {
 		}},
 		"none expected":  {script: script{writesFrom: forever, noFailover: true}, want: []string{"store yes no no no 0 s 6.0 s none"}},
 		"leak":           {script: script{readsUntil: forever, writesUntil: forever, leaks: true}, want: []string{"undecided: clients reached"}},
-		"slow":           {script: script{slow: 150 * ms, anonymous: true}, want: []string{"store (no known leader) yes yes no no", "store names no leader"}},
+		"slow":           {script: script{slow: 150 * ms, anonymous: true}, want: []string{"store (random node) yes yes no no", "store names no leader"}},
 		"unknown leader": {script: script{writesFrom: takeover, anonymous: true}, want: []string{"the leader of store is unknown"}},
 	} {
 		t.Run(name, func(t *testing.T) {
