@@ -46,7 +46,13 @@ func tryCachedStore(t *testing.T, bug string, faults harness.Nemesis) (*history.
 
 func tryCachedStoreSeed(t *testing.T, bug string, faults harness.Nemesis, seed uint64, rate float64) (*history.Run, checker.Result) {
 	t.Helper()
-	run, result, err := harness.Run(t.Context(), harness.Trial{
+	run, result, err := harness.Run(t.Context(), cachedStoreTrial(t, bug, faults, seed, rate))
+	must(t, err)
+	return run, result
+}
+
+func cachedStoreTrial(t *testing.T, bug string, faults harness.Nemesis, seed uint64, rate float64) harness.Trial {
+	return harness.Trial{
 		World: World(), Workload: workloads.Register{Keys: 2}, Nemesis: faults, Nodes: 1, Concurrency: 5, Rate: rate, Duration: 3 * time.Second, Seed: seed,
 		Dir: filepath.Join(t.TempDir(), "run"),
 		Target: harness.Target{
@@ -58,9 +64,7 @@ func tryCachedStoreSeed(t *testing.T, bug string, faults harness.Nemesis, seed u
 				return storeClient{c.Address(node), &http.Client{Transport: &http.Transport{}}}, nil
 			},
 		},
-	})
-	must(t, err)
-	return run, result
+	}
 }
 
 func parsed(t *testing.T, format string, arguments ...any) harness.Nemesis {
@@ -138,7 +142,12 @@ func TestProgramIsCrashedBetweenItsSteps(t *testing.T) {
 		{"none", "kill", "before:change#2", checker.AsClaimed},
 		{"synced", "powerloss", ":sync", checker.AsClaimed},
 	} {
-		run, result := tryCachedStore(t, test.bug, parsed(t, "episode:one:pause:return=%s,episode:one:pause:return=%[1]s", test.crash))
+		// One episode shows early-rename in about two thirds of the seeds, so six miss it in one of several hundred.
+		episodes := strings.Repeat(",episode:one:pause:return="+test.crash, 6)
+		trial := cachedStoreTrial(t, test.bug, parsed(t, "%s", episodes[1:]), seedWith(delayLevel{}), 200)
+		trial.Duration = 0 // It then lasts as long as the episodes.
+		run, result, err := harness.Run(t.Context(), trial)
+		must(t, err)
 		injected := eventsOf(run, history.Inject)
 		if len(injected) < 2 || injected[1].Moment == nil || !strings.HasSuffix(injected[1].Moment.Site, test.site) {
 			t.Fatalf("%s: got %+v, want a crash at %s after the pause", test.bug, injected, test.site)
