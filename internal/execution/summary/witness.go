@@ -186,12 +186,15 @@ func Elements(value history.Value) string {
 	return b.String()
 }
 
-// Outcome adds to an operation's outcome what the client was told.
+// OutcomeWords are the names of the outcomes in terminals and pages. The report's wholerun.js repeats them.
+var OutcomeWords = map[history.Outcome]string{history.OK: "ok", history.Fail: "failed", history.Info: "unknown"}
+
+// Outcome says how an operation ended, with its error.
 func Outcome(o history.Operation) string {
 	if o.Error == "" {
-		return o.Outcome.String()
+		return OutcomeWords[o.Outcome]
 	}
-	return o.Outcome.String() + ": " + o.Error
+	return OutcomeWords[o.Outcome] + ": " + o.Error
 }
 
 // Span is when an operation was under way. Nobody knows when an info ends.

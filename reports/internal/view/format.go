@@ -69,6 +69,7 @@ func InTime(d time.Duration) Quantity {
 // The words for operations are those of the terminal.
 var (
 	Client, Call, Span        = summary.Client, summary.Call, summary.Span
+	Outcome                   = summary.Outcome
 	instant, elements, answer = summary.Instant, summary.Elements, summary.Answer
 )
 

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	statement "github.com/rashomon-io/rashomon/internal/execution/cause"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 )
 
 // A timeline is the drawing of a violation: a lane a process, a bar an
@@ -133,7 +134,7 @@ func newTimeline(witness, neighbours []history.Operation, about []int64, edges [
 	for i, o := range all {
 		from, to := scale.x(o.Invoke), scale.x(o.Complete)
 		b := bar{X: from, Width: max(to-from, 3), Height: otherLane - 8, Outcome: o.Outcome,
-			Title: strings.Join([]string{Client(o), Call(o, about), outcomeWords[o.Outcome], Span(o)}, " · ")}
+			Title: strings.Join([]string{Client(o), Call(o, about), summary.OutcomeWords[o.Outcome], Span(o)}, " · ")}
 		if i < len(witness) {
 			b.Witness, b.Impossible, b.Height = true, i == culprit, witnessLane-12
 			left, right := scale.room(i, witness)

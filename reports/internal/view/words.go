@@ -9,17 +9,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/phrases"
 )
 
-// outcomeWords are what a page calls the outcomes, as wholerun.js does too.
-var outcomeWords = map[history.Outcome]string{history.OK: "ok", history.Fail: "failed", history.Info: "unknown"}
-
-// Outcome says how an operation ended, with its error.
-func Outcome(o history.Operation) string {
-	if o.Error == "" {
-		return outcomeWords[o.Outcome]
-	}
-	return outcomeWords[o.Outcome] + ": " + o.Error
-}
-
 // shapeWords replace the shapes whose names only the reference explains. The names of the victims follow them.
 var shapeWords = func() map[string]string {
 	words := map[string]string{
