@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"strconv"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
@@ -41,7 +40,7 @@ func NewPage(path string, c Comparison) (view.Page, error) {
 	}
 	overview := view.Comparison{
 		Banner: c.banner(), Sentences: c.sentences(), Grids: c.grids(), Facts: c.facts(), Times: c.timelines(), Stale: c.stalePlots(),
-		Samples:  strings.Join(append(legends(c.blocks()), sampleNote(c.blocks())), " "),
+		Samples:  append(legends(c.blocks()), sampleNote(c.blocks())),
 		Warnings: c.warnings(), Claims: c.claimsTable(), Lost: c.lostWrites(path), Lags: c.lagPlots(),
 		Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command,
 	}

@@ -191,7 +191,7 @@ type Comparison struct {
 	Facts       []Fact
 	Times       []Aligned
 	Warnings    []string
-	Samples     string
+	Samples     []string
 	Claims      Table
 	Lost        []Proof
 	Lags, Stale []Plot
