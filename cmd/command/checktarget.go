@@ -277,7 +277,8 @@ func (p page) explainedFailures(look harness.Look) []string {
 	})
 	isRefused := slices.ContainsFunc(look.Operations, func(o history.Operation) bool { return o.Outcome != history.OK })
 	hasData := slices.ContainsFunc(look.Operations, func(o history.Operation) bool { return o.Output.Len() > 0 })
-	if p.ofFile && len(all) > 0 && !hasKeys && (isRefused || !hasData) {
+	mayLackKey := !hasKeys && (isRefused || !hasData)
+	if p.ofFile && len(all) > 0 && mayLackKey {
 		all[0] = strings.TrimSuffix(reports.Clean(all[0], 350), ".") + fmt.Sprintf(advice, look.Workload)
 	}
 	return all

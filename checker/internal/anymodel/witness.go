@@ -38,7 +38,8 @@ func (o *object) witness(ctx context.Context, bytes uint64) Answer {
 	best, shortest := whole, false
 	if o.refuted < 0 {
 		answer := whole.depthFirst(ctx, search.NewMemory(bytes))
-		if o.noteOrder(answer); answer.Verdict == search.Invalid {
+		o.noteOrder(answer)
+		if answer.Verdict == search.Invalid {
 			o.refuted = answer.Step
 		}
 	}

@@ -81,7 +81,8 @@ func (world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, err
 	}
 	s.bubble, _ = ctx.Value(bubbleKey{}).(*bubble)
 	s.setDate(calendar.Of(ctx))
-	if s.inspectAtBeats(); s.contained {
+	s.inspectAtBeats()
+	if s.contained {
 		return s.startServices(), nil
 	}
 	return s, nil

@@ -36,7 +36,8 @@ func inCleanup() bool {
 	frames := runtime.CallersFrames(counters[:runtime.Callers(2, counters)])
 	for more := true; more; {
 		var frame runtime.Frame
-		if frame, more = frames.Next(); strings.HasSuffix(frame.Function, "/scenario.(*Run).cleanUp") {
+		frame, more = frames.Next()
+		if strings.HasSuffix(frame.Function, "/scenario.(*Run).cleanUp") {
 			return true
 		}
 	}

@@ -60,9 +60,10 @@ func TestProposesTheModulesServer(t *testing.T) {
 	}
 }
 
-func TestGoTestRunsTheModulesServer(t *testing.T) {
-	root := tree(t, map[string]string{"go.mod": "module kv", "cmd/kvd/main.go": "package main", "cmd/other/main.go": "package main"})
-	s := &scaffold{Options: Options{Dir: filepath.Join(root, "faulttest"), Go: true}}
+// goTestFor returns the Go test that is proposed for a module with these files, and checks that it is formatted.
+func goTestFor(t *testing.T, files map[string]string) string {
+	t.Helper()
+	s := &scaffold{Options: Options{Dir: filepath.Join(tree(t, files), "faulttest"), Go: true}}
 	if err := s.writeSources(); err != nil {
 		t.Fatal(err)
 	}
@@ -70,9 +71,16 @@ func TestGoTestRunsTheModulesServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	formatted, err := format.Source(text)
-	if string(formatted) != string(text) || !strings.Contains(string(text), "\tPackage: \"../cmd/kvd\",") {
-		t.Errorf("the test is not formatted (%v), or runs another package:\n%s", err, text)
+	if formatted, err := format.Source(text); string(formatted) != string(text) {
+		t.Errorf("the test is not formatted (%v):\n%s", err, text)
+	}
+	return string(text)
+}
+
+func TestGoTestRunsTheModulesServer(t *testing.T) {
+	text := goTestFor(t, map[string]string{"go.mod": "module kv", "cmd/kvd/main.go": "package main", "cmd/other/main.go": "package main"})
+	if !strings.Contains(text, "\tPackage: \"../cmd/kvd\",") {
+		t.Errorf("the test runs another package:\n%s", text)
 	}
 }
 
@@ -81,17 +89,8 @@ func TestGoTestLinksDockerWhereExtraPortsNeedIt(t *testing.T) {
 	t.Cleanup(func() { worldrules.Host = host })
 	for system, want := range map[string]bool{"darwin": true, "linux": false} {
 		worldrules.Host = worldrules.Platform{OS: system, Arch: "arm64"}
-		root := tree(t, map[string]string{"go.mod": "module kv", "main.go": "package main"})
-		s := &scaffold{Options: Options{Dir: filepath.Join(root, "faulttest"), Go: true}}
-		if err := s.writeSources(); err != nil {
-			t.Fatal(err)
-		}
-		text, err := os.ReadFile(filepath.Join(s.Dir, serverTest))
-		if err != nil {
-			t.Fatal(err)
-		}
-		formatted, _ := format.Source(text)
-		if string(formatted) != string(text) || strings.Contains(string(text), "rashomontest/containers") != want {
+		text := goTestFor(t, map[string]string{"go.mod": "module kv", "main.go": "package main"})
+		if strings.Contains(text, "rashomontest/containers") != want {
 			t.Errorf("on %s, the test is:\n%s", system, text)
 		}
 	}
