@@ -52,8 +52,9 @@ type leaderQuery struct {
 	slow time.Duration
 	// healthy is the answer before any fault, if the system was asked then.
 	healthy []pacing.Leadership
-	// answered receives the result of each query, and how long that took. It is set before the faults.
-	answered func(took time.Duration, claims []pacing.Leadership)
+	// answered receives the result of each query, and how long that took. It returns the claims that are not known to be
+	// outdated. It is set before the faults.
+	answered func(took time.Duration, claims []pacing.Leadership) []pacing.Leadership
 
 	calling chan struct{} // holds a value during a call
 	mu      sync.Mutex
@@ -74,7 +75,7 @@ func newLeaderQuery(t *trialPlan, source leaderSource) *leaderQuery {
 	return &leaderQuery{
 		source: source, together: t.layout.Together, timeout: t.Timeouts.Leader, slow: t.Timeouts.Leader,
 		describe: func(limit time.Duration) string { return t.describeTimeout("Leader", limit) },
-		answered: func(time.Duration, []pacing.Leadership) {},
+		answered: func(_ time.Duration, claims []pacing.Leadership) []pacing.Leadership { return claims },
 		calling:  make(chan struct{}, 1), rand: random(t.Seed, MaxConcurrency+1),
 	}
 }
@@ -173,6 +174,11 @@ func (q *leaderQuery) ask(ctx context.Context, timeout time.Duration, aim bool) 
 	} else if len(answer.claims) == 0 {
 		err = errors.New("no node is the leader")
 	}
-	q.answered(time.Since(began), answer.claims)
+	all := answer.claims
+	answer.claims = q.answered(time.Since(began), all)
+	isPreferred := func(claim pacing.Leadership) bool { return claim.Node == answer.preferred }
+	if slices.ContainsFunc(all, isPreferred) && !slices.ContainsFunc(answer.claims, isPreferred) {
+		answer.preferred = ""
+	}
 	return answer, err
 }

@@ -71,6 +71,36 @@ func TestEverySourceOfLeadersPacesTheSchedule(t *testing.T) {
 	}
 }
 
+// The system reports no terms, and a deposed primary says that it leads until its successor is gone too.
+func TestLeaderFaultsSpareADeposedLeader(t *testing.T) {
+	s := &primarySystem{detection: 300 * time.Millisecond}
+	recorded, _ := runPrimary(t, s, func(trial *harness.Trial) {
+		var deposed, last cluster.Node
+		trial.Target.Leader, trial.Nemesis = nil, nemesis.Partitions("leader")
+		trial.Target.Leaderships = func(context.Context, cluster.Cluster) (claims []harness.Leadership, _ error) {
+			s.update(func() {
+				if s.primary != last {
+					deposed, last = last, s.primary
+				}
+				if !s.away.IsZero() {
+					deposed = ""
+				}
+				claims = []harness.Leadership{{Node: deposed}, {Node: s.primary}}
+			})
+			return claims, nil
+		}
+	})
+	faults := eventsOf(recorded, history.Inject)
+	if len(faults) < 4 {
+		t.Fatalf("only %d faults", len(faults))
+	}
+	for i, fault := range faults {
+		if want := []cluster.Node{"n1", "n2"}[i%2]; fault.Leader != want {
+			t.Errorf("fault %d was aimed at %s, but %s led", fault.Fault, fault.Leader, want)
+		}
+	}
+}
+
 func appendLine(t *testing.T, path, line string) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		t.Error(err)

@@ -59,12 +59,13 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) 
 	if p.leaders != nil {
 		pacer.Leaders(0, 0, p.leaders.healthy)
 		rivals := leading.Rivals{Together: p.trial.layout.Together, Recorder: p.load.Recorder}
-		p.leaders.answered = func(took time.Duration, claims []pacing.Leadership) {
+		p.leaders.answered = func(took time.Duration, claims []pacing.Leadership) []pacing.Leadership {
 			now := p.load.Recorder.Now()
 			if p.trial.Target.Leaderships != nil || !p.trial.Target.listsLeaders() { // Leaders may list those of several shards.
 				rivals.Note(claims)
 			}
 			p.recordAll(pacer.Leaders(now-took, now, claims))
+			return pacer.WithoutDeposed(claims)
 		}
 	}
 	p.current.Store(pacer)

@@ -114,7 +114,7 @@ func (p *Pacer) Injected(now time.Duration, fault history.Event, members int) (q
 	if fault.Leader != "" && !slices.ContainsFunc(d.leaders, func(l Leadership) bool { return l.Node == fault.Leader }) {
 		d.leaders = append(d.leaders, Leadership{Node: fault.Leader})
 	}
-	d.hitsLeader = slices.ContainsFunc(d.leaders, func(l Leadership) bool { return slices.Contains(fault.Nodes, l.Node) })
+	d.hitsLeader = slices.ContainsFunc(p.leaders.withoutDeposed(d.leaders), func(l Leadership) bool { return slices.Contains(fault.Nodes, l.Node) })
 	return d.hitsLeader && p.observes(d)
 }
 
@@ -152,17 +152,27 @@ func (p *Pacer) Leaders(asked, now time.Duration, claims []Leadership) (failover
 		if !d.hitsLeader || d.successor != "" {
 			continue
 		}
+		d.leaders = p.leaders.withoutResigned(d.leaders)
 		d.successor = successor(d.leaders, p.leaders.last, d.fault.Nodes)
 		if d.successor == "" {
 			d.unchanged = max(d.unchanged, asked)
 			continue
 		}
 		d.elected = now
+		p.leaders.tookOver(d.successor, d.leaders, d.fault.Nodes)
 		if p.observes(d) {
 			failovers = append(failovers, history.Event{Type: history.Failover, Fault: d.fault.Fault, Leader: d.successor, Took: now - d.unchanged})
 		}
 	}
 	return failovers
+}
+
+// WithoutDeposed returns the claims without those of leaders that a fault has deposed, but that have not yet noticed.
+// Unless the system reports terms, only the order of the failovers shows which of two claims is the current one.
+func (p *Pacer) WithoutDeposed(claims []Leadership) []Leadership {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.leaders.withoutDeposed(claims)
 }
 
 // AwaitsLeader reports whether the fault is active, has hit a leader, and no successor has been seen.

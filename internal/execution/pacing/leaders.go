@@ -33,6 +33,51 @@ type leaders struct {
 	named    []Leadership // the last answer that named shards
 	unnamed  int          // the number of claims without a shard in the first answer
 	complete []Leadership // the last answer with at least that many
+	// takeovers has the last observed failover of each node and shard, until the node takes the shard over again.
+	takeovers []takeover
+}
+
+// A takeover is a failover from one claim to another node.
+type takeover struct {
+	from Leadership
+	to   cluster.Node
+}
+
+// tookOver takes note that a node has replaced the victims, which were among the leaders before.
+func (l *leaders) tookOver(node cluster.Node, before []Leadership, victims []cluster.Node) {
+	if l.unnamed > 1 { // A victim may still lead another shard.
+		return
+	}
+	for _, old := range before {
+		if !slices.Contains(victims, old.Node) || !leads(l.last, node, old.Shard) {
+			continue
+		}
+		l.takeovers = slices.DeleteFunc(l.takeovers, func(t takeover) bool {
+			return t.from.Shard == old.Shard && (t.from.Node == node || t.from.Node == old.Node)
+		})
+		l.takeovers = append(l.takeovers, takeover{old, node})
+	}
+}
+
+// withoutDeposed leaves out each claim that another node has taken over and still makes.
+func (l *leaders) withoutDeposed(claims []Leadership) []Leadership {
+	return xslices.Filter(claims, func(claim Leadership) bool {
+		return !slices.ContainsFunc(l.takeovers, func(t takeover) bool {
+			return t.from == claim && leads(claims, t.to, claim.Shard)
+		})
+	})
+}
+
+// withoutResigned leaves out the deposed leaders that no longer claim to lead, so that one can be seen to be elected again.
+func (l *leaders) withoutResigned(claims []Leadership) []Leadership {
+	current := l.withoutDeposed(claims)
+	return xslices.Filter(claims, func(claim Leadership) bool {
+		return slices.Contains(current, claim) || slices.Contains(l.last, claim)
+	})
+}
+
+func leads(claims []Leadership, node cluster.Node, shard string) bool {
+	return slices.ContainsFunc(claims, func(claim Leadership) bool { return claim.Node == node && claim.Shard == shard })
 }
 
 func (l *leaders) update(claims []Leadership) {
