@@ -94,7 +94,7 @@ func (d dataCheck) waitAdvice(v anomaly.Violation, waited time.Duration) string 
 	case d.report == nil || d.report.MayArrive(v.Key):
 		return " " + phrases.WaitLonger(sentence.Seconds(waited))
 	case d.report.Conflicts(v.Key):
-		return " The replicas had both updates and kept different ones, so they need a rule that resolves conflicts."
+		return " The replicas received both writes and kept different ones, so they need a rule that resolves conflicts."
 	}
 	return ""
 }
@@ -169,6 +169,7 @@ func (r *Result) addDivergence(ctx context.Context, claim policy.Policy, allowsL
 		return ""
 	}
 	r.Diverged = report.Lacking()
+	r.Statistics.Recovery = -1 // Later reads of other keys may have suggested that the replicas caught up.
 	var v *anomaly.Violation
 	switch bound := claim.Bound(guarantee.CalmForBound); {
 	case bound > 0 && !claim.Allows(anomaly.Diverged) && report.EndedWithin(bound):

@@ -63,6 +63,18 @@ func TestWhenDivergenceFails(t *testing.T) {
 	}
 }
 
+func TestReplicasThatStillDifferHaveNotRecovered(t *testing.T) {
+	const common = "p1 n1 write y 5 [0,1] ok; p2 n2 read y -> 5 [2,3] ok; partition n2 from 4 to 9; p1 n1 write x 1 [5,6] ok;" +
+		"p1 n1 write z 7 [10,11] ok; p2 n2 write z 8 [12,13] ok; p1 n1 read y -> 5 [12,13] ok; p2 n2 read x [14,15] ok; p2 n2 read y -> 5 [16,17] ok;" +
+		"final at 90; p1 n1 read x -> 1 [91,92] ok;"
+	for last, recovers := range map[string]bool{"p2 n2 read x -> 1": true, "p2 n2 read x": false} {
+		r := checkScript(t, Register, common+last+" [91,92] ok; p2 n2 read y -> 5 [93,94] ok", guaranteeing("converges"))
+		if took := r.Statistics.Recovery; (took >= 0) != recovers {
+			t.Errorf("%s: the recovery took %v", last, took)
+		}
+	}
+}
+
 func TestDeletedDataReturnsOnOneReplica(t *testing.T) {
 	const missed = "p1 n1 write x 1 [0,1] ok; p2 n2 read x -> 1 [2,3] ok; p1 n1 delete x [5,6] ok; partition n2 from 4 to 9;" +
 		"final at 90; p1 n1 read x [91,92] ok; p2 n2 read x -> 1 [91,92] ok;"
