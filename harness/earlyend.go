@@ -44,7 +44,7 @@ func (d *deployment) watchForEarlyEnd(ctx context.Context, recorder *recording.R
 			if t.FailFast {
 				end(first)
 			} else { // The recorder must not wait for a blocked terminal.
-				reporting.Go(func() { t.tell("%v", first) })
+				reporting.Go(func() { t.tell("%s", first.progressLine(t.policy)) })
 			}
 		}})
 	}

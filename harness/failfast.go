@@ -5,6 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // A Streamer is a Workload whose violations can be found during the trial, as
@@ -35,6 +36,14 @@ type watching struct {
 type violated struct{ *checker.Alarm }
 
 func (v violated) Error() string { return "first violation: " + v.Alarm.String() }
+
+// progressLine says whether the claim allows the anomaly, because the line would otherwise announce a failure.
+func (v violated) progressLine(claim policy.Policy) string {
+	if claim.Allows(v.Anomaly) {
+		return v.Error() + "; the claim allows such anomalies"
+	}
+	return v.Error()
+}
 
 // Complete implements history.Observer.
 func (w *watching) Complete(op *history.Operation) {

@@ -202,6 +202,25 @@ func TestProgressTellsOfViolationAndFault(t *testing.T) {
 	})
 }
 
+func TestProgressSaysWhetherTheClaimAllowsAViolation(t *testing.T) {
+	for _, allowed := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &store{}
+			s.around = forgetful
+			var progress strings.Builder
+			run(t, s, func(trial *harness.Trial) {
+				trial.Progress = &progress
+				if allowed {
+					trial.Target.Claim.Guarantees = []string{history.Converges}
+				}
+			})
+			if text := progress.String(); !strings.Contains(text, "first violation") || strings.Contains(text, "the claim allows") != allowed {
+				t.Errorf("allowed is %t, and the progress was:\n%s", allowed, text)
+			}
+		})
+	}
+}
+
 // A stuck terminal takes no more lines for a while once it has been told of a violation.
 type stuck struct {
 	history string // a file

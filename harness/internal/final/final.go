@@ -178,7 +178,7 @@ func (f Reads) pause(waited, stalled time.Duration) time.Duration {
 func (f Reads) reportWait(waited, due time.Duration, amiss string, last settle.Result, timeout time.Duration) time.Duration {
 	switch {
 	case due == limits.Silence:
-		f.Logf("%s; repeating the final reads until that has not improved for %v …", amiss, timeout)
+		f.Logf("%s; repeating the final reads until that has not improved for %v …", amiss, timeout.Round(100*time.Millisecond))
 	case f.Limits.Virtual: // the wait passes in a moment
 	case last.Lacking > 0:
 		lacking := plural.Count(last.Lacking, "acknowledged update")
