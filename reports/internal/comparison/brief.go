@@ -40,9 +40,7 @@ func (c Comparison) briefWith(table view.Grid, shown int) string {
 	c.writeSentences(&w)
 	if shown > 0 {
 		view.Grid{Columns: table.Columns, Sections: table.Sections[:shown]}.WriteText(&w)
-		for _, legend := range legends(c.blocks()[:shown]) {
-			view.WriteWrapped(&w, "", 2, legend)
-		}
+		writeLegends(&w, legends(c.blocks()[:shown]))
 		note := sampleNote(c.blocks()[:shown])
 		if left := len(table.Sections) - shown; left > 0 {
 			note += " The report and -v have " + view.Counted(left, "more case") + "."

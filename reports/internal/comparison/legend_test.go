@@ -1,6 +1,7 @@
 package comparison
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker/counts"
@@ -19,5 +20,16 @@ func TestLossLegendExplainsTheFullestCell(t *testing.T) {
 		if got := lossLegend(rows); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestLegendExplainsOnlyTheCellsThatAppear(t *testing.T) {
+	const lowerBound = "s: the outage lasted until the fault ended."
+	fixed, _ := script{family: "kill", readsFrom: forever, writesFrom: forever, noFailover: true}.try(t)
+	wantText(t, compare(fixed), "no no – – ≥ 6.0 s ≥ 6.0 s", "–: no client tried.", lowerBound)
+
+	elected, _ := scripts["consensus"].try(t)
+	if text := screen(t, compare(elected)); strings.Contains(text, "no client tried") || strings.Contains(text, lowerBound) {
+		t.Errorf("the legend explains cells that the table lacks: %s", text)
 	}
 }

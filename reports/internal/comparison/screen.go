@@ -55,7 +55,7 @@ func (r blockRow) gridRow() view.GridRow {
 	if r.Lost.Possible > 0 {
 		loss.Anchor = r.lossAnchor()
 	}
-	row.Cells = append(row.Cells, r.outageOf(r.Reads), r.outageOf(r.Writes), loss)
+	row.Cells = append(row.Cells, outageOf(r.Reads), outageOf(r.Writes), loss)
 	stopped := xslices.Distinct(xslices.FlatMap(r.decided(), func(f measure.Fault) []string { return f.Stopped }))
 	if len(stopped) > 0 {
 		row.Notes = append(row.Notes, view.Foremost(view.CleanAll(stopped), ", ")+" stopped serving while other nodes on the same side went on")
@@ -74,9 +74,9 @@ func (c Case) markNoFailover(cells []view.Cell) {
 }
 
 // outageOf marks an outage as a lower bound if only the end of the fault has ended it.
-func (c Case) outageOf(u *Uptime) view.Cell {
-	if c.NoFailover > 0 && u != nil && u.neverResumed() {
-		return view.Cell{Text: "≥ " + brief(u.LongestOutage)}
+func outageOf(u *Uptime) view.Cell {
+	if u != nil && u.LongestOutage > 0 && u.neverResumed() {
+		return view.Cell{Text: "≥ " + brief(u.LongestOutage), Meaning: untilHealed}
 	}
 	return u.outage()
 }
@@ -159,7 +159,7 @@ const (
 
 func (u *Uptime) inWords() view.Cell {
 	if u == nil {
-		return view.Cell{Text: view.Unmeasured}
+		return view.Cell{Text: view.Unmeasured, Meaning: notTried}
 	}
 	switch course, at := u.course(); course {
 	case always:
@@ -178,7 +178,7 @@ func (u *Uptime) inWords() view.Cell {
 	case ceased:
 		return view.Cell{Text: "first " + brief(at), Mood: partial}
 	}
-	return view.Cell{Text: view.Percent(u.Share), Mood: partial}
+	return view.Cell{Text: view.Percent(u.Share), Mood: partial, Meaning: shareServed}
 }
 
 func (u *Uptime) inPercent() view.Cell {

@@ -3,7 +3,6 @@ package comparison
 import (
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -30,7 +29,7 @@ func (c Comparison) writeScreen(w io.Writer) {
 		fmt.Fprintln(w)
 	}
 	if sentences := legends(c.blocks()); len(sentences) > 0 {
-		view.WriteWrapped(w, "", 2, strings.Join(sentences, " "))
+		writeLegends(w, sentences)
 		fmt.Fprintln(w)
 	}
 	for _, fact := range c.facts() {

@@ -34,7 +34,11 @@ type GridRow struct {
 }
 
 // A Cell is a text, and for a page the class that colors it and the ID of the element to which it links.
-type Cell struct{ Text, Mood, Anchor string }
+type Cell struct {
+	Text, Mood, Anchor string
+	// Meaning explains a text that is not plain, in the table's legend.
+	Meaning string
+}
 
 // A Fact is a few lines of prose with a label.
 type Fact struct {
@@ -121,6 +125,9 @@ func (f Fact) WriteText(w io.Writer) {
 func WriteWrapped(w io.Writer, prefix string, indent int, text string) {
 	WriteLines(w, summary.Wrap(prefix, padded("", indent), text, screenColumns))
 }
+
+// FitsLine reports whether WriteWrapped leaves the text on one line.
+func FitsLine(text string) bool { return textWidth(text) <= screenColumns }
 
 func textWidth(text string) int { return utf8.RuneCountInString(text) }
 
