@@ -43,10 +43,11 @@ func (r *Result) promiseFrom(claim policy.Policy, g guarantee.Guarantee, f weake
 	p := pending(g.Text)
 	p.Named = true
 	_, reason := f.Verdict()
+	wrongAnswers := xslices.Filter(r.Violations, func(v anomaly.Violation) bool { return !isEvent(v) && !isOfDriver(v) })
 	switch {
 	case f.Violation != nil && f.Violation.Known != "":
 		p.waive(brokenByKnown)
-	case f.Broken && claim.Excuses(g, r.Violations):
+	case f.Broken && claim.Excuses(g, wrongAnswers):
 		p.hold(r.Statistics.OK, "operation")
 		p.Detail = "apart from the allowed anomalies"
 	case f.Broken:

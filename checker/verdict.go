@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
@@ -56,7 +57,7 @@ func (promises Promises) blame(run *history.Run, claim policy.Policy, violations
 // promiseOf returns the name of the implicit promise that a violation breaks.
 func promiseOf(run *history.Run, claim policy.Policy, v anomaly.Violation) string {
 	switch {
-	case len(v.Witness) > 0 && v.Witness[0].Kind == history.DriverRun:
+	case isOfDriver(v):
 		return claims.Driven
 	case hasName(v, anomaly.LostCommit) && trial.AfterRestart(run, v):
 		return claims.Durable
@@ -68,10 +69,19 @@ func promiseOf(run *history.Run, claim policy.Policy, v anomaly.Violation) strin
 		return claims.Answers
 	case v.Anomaly == anomaly.NoRecovery || v.Anomaly == anomaly.NoProgress:
 		return claims.Serves
-	case len(v.Witness) == 0 && slices.Contains(anomaly.All, v.Anomaly):
+	case isEvent(v):
 		return claims.Healthy
 	}
 	return claims.Consistent
+}
+
+func isOfDriver(v anomaly.Violation) bool {
+	return len(v.Witness) > 0 && v.Witness[0].Kind == history.DriverRun
+}
+
+// isEvent reports whether a violation is something that happened to a node, such as a crash, and not a wrong answer.
+func isEvent(v anomaly.Violation) bool {
+	return len(v.Witness) == 0 && slices.Contains(anomaly.All, v.Anomaly)
 }
 
 func hasName(v anomaly.Violation, name anomaly.Name) bool {
@@ -166,7 +176,11 @@ func (r *Result) implicit(run *history.Run, claim policy.Policy, data dataCheck,
 		serves := pending(claims.Serves)
 		serves.doubt(strings.Join(gaps.Service, " "))
 		serves.waive(trial.NotAwaited(run))
-		serves.hold(len(run.Members(history.Never)), "node")
+		checked, crashed := trial.MustServe(run)
+		serves.hold(len(checked), "node")
+		if serves.Status == Held && len(crashed) > 0 {
+			serves.Detail = "apart from " + plural.And(crashed) + ", which crashed"
+		}
 		promises = append(promises, serves, counted(claims.Healthy, len(run.Nodes()), "node", ""))
 	}
 	return promises

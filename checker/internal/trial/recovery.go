@@ -276,6 +276,19 @@ func crashed(run *history.Run) map[string]bool {
 	return nodes
 }
 
+// MustServe divides the members into those whose recovery is checked, and those that crashed, which is a violation by itself.
+func MustServe(run *history.Run) (checked, exempt []string) {
+	down := crashed(run)
+	for _, node := range run.Members(history.Never) {
+		if down[node] {
+			exempt = append(exempt, node)
+		} else {
+			checked = append(checked, node)
+		}
+	}
+	return checked, exempt
+}
+
 // NotAwaited returns why a run that replays a few operations does not show that the nodes serve again, or "" if it
 // does. Such a run does not wait for them.
 func NotAwaited(run *history.Run) string {
