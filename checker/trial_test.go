@@ -53,6 +53,10 @@ func TestTrial(t *testing.T) {
 		{name: "a crash", history: served() + lastRead + "crash n2 at 30: exit status 2\n" + healed, verdict: Invalid, want: NotAsClaimed, says: "n2 crashed at 30.000 s with exit status 2"},
 		{name: "crashes", history: served() + lastRead + "crash n2 at 30: exit status 2\n crash n2 at 40: exit status 2\n" + healed, verdict: Invalid, want: NotAsClaimed,
 			says: "n2 crashed 2 times, first at 30.000 s with exit status 2"},
+		{name: "a crash after a restart", history: served() + lastRead + "kill n3 from 20 to 28\n crash n3 at 30: exit status 2\n" + healed, verdict: Invalid, want: NotAsClaimed,
+			says: "n3 crashed at 30.000 s with exit status 2, 2.000 s after the restart that followed its kill"},
+		{name: "a crash after serving again", history: served() + lastRead + "kill n3 from 20 to 28\n p2 n3 read x -> 12 [29,29.5] ok\n crash n3 at 30: exit status 2\n" + healed,
+			verdict: Invalid, want: NotAsClaimed, says: "n3 crashed at 30.000 s with exit status 2;"},
 		{name: "a crash that is admitted", history: served() + lastRead + "crash n2 at 30: exit status 2\n" + healed, expect: []string{"node crashed"}, verdict: Invalid, want: AsClaimed},
 
 		{name: "never again", history: served() + "p1 n1 read x [120,121] fail stream not found\n p1 n1 write x 77 [122,123] info EOF\n unserved n1 n2 n3 at 215 after 115\n" + healed,

@@ -31,6 +31,7 @@ import (
 //	unserved n2 n3 at 25 after 15: n2 is paused
 //	torn
 //	partition n1 from 3 to 8
+//	kill n1 from 3 to 8
 //	led n1 from 3 to 8
 func Parse(t testing.TB, text string) *history.Run {
 	t.Helper()
@@ -58,6 +59,11 @@ func Parse(t testing.TB, text string) *history.Run {
 			})
 		case fields[0] == "led":
 			run.Events = append(run.Events, leadership.Span{Node: fields[1], From: seconds(t, fields[3]), To: seconds(t, fields[5]), Answers: 2}.Event())
+		case fields[0] == "kill":
+			e := history.Event{Time: seconds(t, fields[3]), Type: history.Inject, Fault: len(run.Events) + 1, Family: "kill", Nodes: []string{fields[1]}}
+			heal := e
+			heal.Time, heal.Type = seconds(t, fields[5]), history.Heal
+			run.Events = append(run.Events, e, heal)
 		case fields[0] == "partition":
 			e := history.Event{Time: seconds(t, fields[3]), Type: history.Inject, Fault: len(run.Events) + 1, Family: "partition", Nodes: []string{fields[1]}}
 			for _, n := range run.Manifest.Nodes {

@@ -56,16 +56,44 @@ func (x exits) violations(run *history.Run, name anomaly.Name, crashes []history
 		if e.Detail != "" {
 			text += " with " + e.Detail
 		}
-		text += incident.StaysDown(own...)
+		text += sinceRestart(run, e) + incident.StaysDown(own...)
 		before := e.Time - 1
 		faults := sentence.Faults(run, sentence.Span{From: before, To: before}, node)
 		text += faults
 		if e.Reason != "" {
-			text += "; its log ends with: " + sentence.OneLine(stacks.Brief(e.Reason))
+			text += "; " + quoteLog(e.Reason)
 		}
 		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + "." + x.advice(run, e), Circumstances: faults, Node: node, Identity: crashID(run, e).String()})
 	}
 	return all
+}
+
+// sinceRestart returns a clause about the restart before a crash, if the node has answered nothing in between.
+func sinceRestart(run *history.Run, crash history.Event) string {
+	node := crash.Nodes[0]
+	for _, f := range sentence.FaultsUntil(run.Events, crash.Time) { // the last to end comes first
+		restarted := f.Heal != nil && rowof.Family(f.Of()).Restarts() && slices.Contains(f.Nodes, node)
+		if !restarted {
+			continue
+		}
+		if answer, _ := service.AnswersOf(run).First(f.End, node); answer.To <= crash.Time {
+			return ""
+		}
+		return fmt.Sprintf(", %s after the restart that followed its %s", sentence.Seconds(crash.Time-f.End), f.Noun())
+	}
+	return ""
+}
+
+// quoteLog quotes the last lines of a log. Reports cut a long sentence short, so a long quotation begins with its last line,
+// which usually has the cause. In a stack trace, the cause comes first anyway.
+func quoteLog(lines string) string {
+	const long = 200 // bytes
+	lines = strings.TrimSpace(lines)
+	last := strings.LastIndexByte(lines, '\n')
+	if len(lines) <= long || last < 0 || stacks.HasTrace(lines) {
+		return "its log ends with: " + sentence.OneLine(stacks.Brief(lines))
+	}
+	return "its log ends with: " + sentence.OneLine(lines[last:]) + "; before that: " + sentence.OneLine(lines[:last])
 }
 
 // excused: a fault was in force with which the node may rightly end, such as a kill of

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/lazy"
+	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 
@@ -123,7 +124,7 @@ func (d Dir) Empty() bool {
 // FromCause drops the first of some last lines if [Shorten] would otherwise cut off the cause of the exit. That is
 // the last line, unless there is a stack trace.
 func FromCause(lines []string) []string {
-	traced := slices.ContainsFunc(lines, func(line string) bool { return goPanic.MatchString(line) || isIndented(line) })
+	traced := slices.ContainsFunc(lines, stacks.HasTrace)
 	for !traced && len(lines) > 1 && len(strings.Join(lines, "\n")) > quotedBytes {
 		lines = lines[1:]
 	}
