@@ -159,6 +159,9 @@ func (r Runner) Count(ctx context.Context, record *Record, usual, limit time.Dur
 }
 
 func countingStatus(t Tally) string {
+	if t.Runs == 0 {
+		return "counting how often similar runs fail"
+	}
 	if t.Failed < leastFailures {
 		return fmt.Sprintf("counting how often similar runs fail, until %d have: %s so far", leastFailures, t)
 	}

@@ -20,11 +20,11 @@ func Advice(claim history.Claim, result checker.Result) (rows []summary.Row) {
 	add := func(text string) { rows = append(rows, summary.Row{Label: "in this test", Text: text}) }
 	failed, undecided := result.AsClaimed == checker.NotAsClaimed, result.AsClaimed == checker.Undecided
 	if failed && slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return slices.Contains(tooSlow, v.Anomaly) }) {
-		add("--recovery-timeout is System.Timeouts.Recovery")
+		add("to wait longer for recovery, set System.Timeouts.Recovery (the flag --recovery-timeout)")
 	}
 	advisesWaiting := func(v anomaly.Violation) bool { return phrases.AdvisesWaiting(v.Sentence) }
 	if result.Statistics.Settling < 0 && (undecided || failed && slices.ContainsFunc(result.Foremost(claim), advisesWaiting)) {
-		add("--settle-timeout is System.Timeouts.Settle")
+		add("to wait longer for the replicas, set System.Timeouts.Settle (the flag --settle-timeout)")
 	}
 	if undecided && result.KeysUnknown > 0 {
 		add("for a smaller search, return rashomontest.Definite errors where possible; with a Model, also set ReadOnly, and use Draw.Key or RunKey")
