@@ -167,26 +167,6 @@ func leavesOutTerms(samples []history.Sample) bool {
 	return false
 }
 
-// checkLeaders returns the number of terms in which a node reported that it leads.
-func (c *probeCheck) checkLeaders() (terms int) {
-	leaders := map[groupNumber]history.Sample{}
-	contested := map[groupNumber]bool{}
-	for _, s := range c.samples {
-		if !s.Leader || s.Term == 0 {
-			continue
-		}
-		key := groupNumber{s.Group, s.Term}
-		if first, seen := leaders[key]; !seen {
-			leaders[key] = s
-		} else if first.Node != s.Node && !contested[key] {
-			contested[key] = true
-			c.report(anomaly.ElectionSafety, s.Time, "%s (at %s) and %s (at %s) both reported that they led term %d.",
-				first.Node, sentence.Seconds(first.Time), s.Node, sentence.Seconds(s.Time), s.Term)
-		}
-	}
-	return len(leaders)
-}
-
 // checkCatchUp returns the outcome in a few words.
 func (c *probeCheck) checkCatchUp() string {
 	outcome := c.run.Probes.CatchUp
