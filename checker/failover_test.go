@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 )
 
 // A kill that causes a failover says nothing about partitions.
@@ -23,6 +24,7 @@ func TestFailoverIsTrackedByFamily(t *testing.T) {
 	}{
 		"too short":     {paced: true, want: Undecided, text: "During 1 partition fault on the leader (longest: 1.500 s), no other node became leader"},
 		"fixed timing":  {want: AsClaimed, text: "with the fixed timing, no fault on the leader lasted until a failover (partition)"},
+		"compared":      {during: []history.Event{{Time: 61 * s, Type: history.Skip, Case: cases.Follower}}, want: AsClaimed, text: "without causing a failover (partition)"},
 		"limit reached": {paced: true, during: []history.Event{limit}, want: AsClaimed, text: "without causing a failover (partition)"},
 		"failed over":   {paced: true, during: []history.Event{failover}, want: AsClaimed},
 		"declared":      {paced: true, declared: true, want: AsClaimed},

@@ -88,6 +88,11 @@ func hasEpisodes(run *history.Run) bool {
 	return slices.ContainsFunc(run.Events, func(e history.Event) bool { return cue.Of(e) == cue.End })
 }
 
+// hasCases reports whether a run is one of a comparison, which sets the timing in place of the user.
+func hasCases(run *history.Run) bool {
+	return slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Case != "" })
+}
+
 // allEpisodesPlayed reports whether a run has episodes, and each has taken effect.
 func allEpisodesPlayed(run *history.Run) bool {
 	return hasEpisodes(run) && !slices.ContainsFunc(run.Events, func(e history.Event) bool { return cue.Of(e) == cue.End && e.Reason != "" })
@@ -143,7 +148,7 @@ func failoverCaveats(run *history.Run, s statistics.Statistics) (caveats counts.
 	for _, r := range withoutFailover(run, s.LeaderChanges) {
 		switch {
 		case r.decisive(run):
-		case run.Manifest.Derived.Faults || hasEpisodes(run):
+		case run.Manifest.Derived.Faults || hasEpisodes(run) || hasCases(run):
 			caveats = append(caveats, counts.Caveat{Text: "some fault families removed the leader without causing a failover", Family: r.family})
 		default:
 			caveats = append(caveats, counts.Caveat{Text: "with the fixed timing, no fault on the leader lasted until a failover", Family: r.family})
