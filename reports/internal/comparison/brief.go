@@ -20,19 +20,24 @@ const (
 	witnessLines = 3
 )
 
-// briefText returns what the compare command prints by default. It leaves out the least important cases until the text
-// fits on the screen, or only one case is left.
+// briefText returns what the compare command prints by default. To fit the screen, it leaves out the blank lines, or if
+// that is not enough, the least important cases until only one is left.
 func (c Comparison) briefText() string {
 	var table view.Grid
 	if grids := c.grids(); len(grids) > 0 {
 		table = grids[0]
 	}
 	text := c.briefWith(table, len(table.Sections))
-	for shown := len(table.Sections) - 1; shown > 0 && strings.Count(text, "\n") > briefLines; shown-- {
+	if dense := strings.ReplaceAll(text, "\n\n", "\n"); !fits(text) && fits(dense) {
+		return dense
+	}
+	for shown := len(table.Sections) - 1; shown > 0 && !fits(text); shown-- {
 		text = c.briefWith(table, shown)
 	}
 	return text
 }
+
+func fits(text string) bool { return strings.Count(text, "\n") <= briefLines }
 
 // briefWith returns the text with the first cases of the table.
 func (c Comparison) briefWith(table view.Grid, shown int) string {

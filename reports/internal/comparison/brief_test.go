@@ -72,6 +72,23 @@ func TestBriefTextLeavesOutCasesThatDoNotFit(t *testing.T) {
 	}
 }
 
+func TestBriefTextGivesUpBlankLinesBeforeACase(t *testing.T) {
+	entry, _ := scripts["split brain"].try(t)
+	c := compare(entry)
+	system := &c.Systems[0]
+	for text := c.briefText(); strings.Contains(text, "\n\n"); text = c.briefText() {
+		if strings.Contains(text, "more case") {
+			t.Fatalf("a case is left out, but the blank lines are not:\n%s", text)
+		}
+		another := system.Cases[0]
+		another.Victims = fmt.Sprint("shard ", len(system.Cases))
+		system.Cases = append(system.Cases, another)
+	}
+	if text := c.briefText(); !fits(text) || strings.Contains(text, "more case") {
+		t.Errorf("want all cases on one screen:\n%s", text)
+	}
+}
+
 func TestABrokenGuaranteeDoesNotReplaceTheWitnessOfACase(t *testing.T) {
 	entry, _ := scripts["split brain"].try(t)
 	want := compare(entry).lostWrites("")

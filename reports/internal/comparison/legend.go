@@ -16,10 +16,11 @@ const randomNode = "(random node)"
 const (
 	notTried    = "no client tried"
 	shareServed = "served for that share of the time"
+	noTakeover  = "no node took over in that time"
 	untilHealed = "the outage lasted until the fault ended"
 )
 
-var meanings = []string{notTried, shareServed, untilHealed}
+var meanings = []string{notTried, shareServed, noTakeover, untilHealed}
 
 // legends explains the terms of the cases' table that are not plain, each in a sentence.
 func legends(blocks []block) (sentences []string) {

@@ -68,7 +68,7 @@ func (r blockRow) gridRow() view.GridRow {
 func (c Case) markNoFailover(cells []view.Cell) {
 	for i, u := range []*Uptime{c.MajorityReads, c.MajorityWrites} {
 		if c.NoFailover > 0 && u != nil && u.neverResumed() {
-			cells[i] = view.Cell{Text: "no (" + tried(c.NoFailover) + ")", Mood: bad}
+			cells[i] = view.Cell{Text: "no (" + tried(c.NoFailover) + ")", Mood: bad, Meaning: noTakeover}
 		}
 	}
 }
