@@ -53,7 +53,7 @@ const (
 	delayPrior                   = 0.1 // four times as much if no fault is linked to the witness
 )
 
-const delayFamily = "goroutine delay"
+const delayFamily = "delay"
 
 // events lists what was injected before the case's violation.
 func (c *Case) events(trace inspect.Trace) (events []event) {
