@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -72,6 +73,17 @@ func TestReplicasThatStillDifferHaveNotRecovered(t *testing.T) {
 		if took := r.Statistics.Recovery; (took >= 0) != recovers {
 			t.Errorf("%s: the recovery took %v", last, took)
 		}
+	}
+}
+
+// A stale follower returns 55 before the write of 43 is applied for the second time, and replaces 47.
+func TestLossByARepeatedWriteHasAWitnessThatTheClaimForbids(t *testing.T) {
+	const repeated = "p1 n2 write x 55 [0,1] ok; p2 n1 write x 43 [2,20] ok; p3 n1 read x -> 43 [3,4] ok; p4 n3 write x 47 [5,6] ok;" +
+		"p1 n2 read x -> 55 [7,8] ok; final at 90; p1 n2 read x -> 43 [91,92] ok; p3 n1 read x -> 43 [91,92] ok"
+	r := checkScript(t, Register, repeated, history.Claim{Expect: []string{"stale read"}})
+	lost := xslices.Filter(r.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.LostCommit })
+	if len(lost) != 1 || !strings.Contains(lost[0].Sentence, "read x = 43") || !strings.Contains(lost[0].Sentence, "was applied twice") {
+		t.Errorf("the lost commits are %+v", lost)
 	}
 }
 

@@ -2,11 +2,13 @@ package registers
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
@@ -45,6 +47,18 @@ func writtenBefore(run *history.Run, o *history.Operation) bool {
 	})
 }
 
+// repeatable returns the write whose value came back in a lost commit, if that write was still pending when the lost one returned.
+func (c confirmed) repeatable() *history.Operation {
+	observer, lost := c.told[0], c.told[1]
+	if observer.Kind != history.Read || observer.Output.Len() == 0 {
+		return nil
+	}
+	return xslices.Find(c.witness, func(o *history.Operation) bool {
+		wroteIt := o.Kind == history.Write && slices.Equal(o.Input.Ints(), observer.Output.Ints())
+		return wroteIt && o.Complete > lost.Complete
+	})
+}
+
 func (c confirmed) text(t sentence.Teller) string {
 	o := c.told[0]
 	switch c.anomaly {
@@ -53,6 +67,9 @@ func (c confirmed) text(t sentence.Teller) string {
 	case anomaly.LostCommit:
 		if c.name == anomaly.Resurrected {
 			return t.Lost(o, c.told[1], "the delete")
+		}
+		if write := c.repeatable(); write != nil {
+			return t.Lost(o, c.told[1], "a commit") + fmt.Sprintf(" (or %s, which had not returned by then, was applied twice)", t.Intent(write))
 		}
 		return t.Lost(o, c.told[1], "a commit")
 	case anomaly.PhantomRead:

@@ -68,6 +68,7 @@ func (h *object) review(ctx context.Context, memory *court.Memory, v *verdict) {
 			r.found = doubtful
 		}
 	}
+	r.proveLoss(ctx)
 	v.found = r.found
 	for _, c := range v.found {
 		v.first = min(v.first, c.at())
@@ -76,6 +77,21 @@ func (h *object) review(ctx context.Context, memory *court.Memory, v *verdict) {
 		v.blameLoss(lost)
 	}
 	v.countAtOdds()
+}
+
+// proveLoss replaces the lost commits whose witnesses would be stale reads by themselves, if a final read gives a better one.
+// The candidates miss that read if the write that it saw returned late, and only an earlier read shows that the write was over.
+func (r *review) proveLoss(ctx context.Context) {
+	all := r.found
+	r.found = slices.DeleteFunc(slices.Clone(all), r.onlySuggestsLoss)
+	others := len(r.found)
+	if others < len(all) && len(r.missedAtEnd) > 0 {
+		w := slices.Min(slices.Collect(maps.Keys(r.missedAtEnd)))
+		r.show(ctx, anomaly.LostCommit, r.missedAtEnd[w], w)
+	}
+	if proven := len(r.found) > others && r.found[others].anomaly == anomaly.LostCommit; !proven {
+		r.found = all
+	}
 }
 
 // named gives a violation the name that its witness suggests.
