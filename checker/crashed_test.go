@@ -39,6 +39,16 @@ func TestCrashBreaksOnlyItsOwnPromise(t *testing.T) {
 	}
 }
 
+func TestAllowedCrashLeavesLinearizabilityToTheAnswers(t *testing.T) {
+	crash, stale := string(anomaly.NodeCrashed), string(anomaly.StaleRead)
+	for want, allowed := range map[Conformance][]string{NotAsClaimed: {crash}, AsClaimed: {crash, stale}} {
+		r := checkCrash(t, history.Claim{Guarantees: []string{history.Linearizable}, Allow: allowed}, "")
+		if r.AsClaimed != want {
+			t.Errorf("allowing %q: %s, with %+v", allowed, r.AsClaimed, r.Promises)
+		}
+	}
+}
+
 func TestCrashQuotesItsCauseFirst(t *testing.T) {
 	chatter := strings.Repeat("I> loading a segment\n", 12)
 	for log, want := range map[string]string{
