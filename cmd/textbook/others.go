@@ -57,8 +57,8 @@ var otherClaims = []Claim{
 		},
 		Setups: []Setup{
 			{Target: "redis", Workload: lock, Faults: primaryCutOff, Duration: 7 * second},
-			{Target: "etcd:lease=1s", Workload: lock, Faults: holderCutOff, Duration: 8 * second},
-			{Target: "zookeeper:session=1s", Workload: lock, Faults: holderCutOff, Duration: 8 * second},
+			{Target: "etcd:lease=1s", Workload: lock, Faults: holderCutOff, Duration: 8 * second, Repeat: 2},
+			{Target: "zookeeper:session=1s", Workload: lock, Faults: holderCutOff, Duration: 8 * second, Repeat: 2},
 		},
 	},
 	{

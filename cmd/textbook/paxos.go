@@ -33,7 +33,7 @@ var paxosClaims = []Claim{
 			{Target: "paxos:proposers=2,backoff=none", Workload: oneRegister, Duration: 2 * second},
 			{Target: "paxos:proposers=3,backoff=none", Workload: oneRegister, Duration: 2 * second},
 			{Target: "paxos:backoff=none", Workload: oneRegister, Duration: 2 * second},
-			{Target: "paxos", Workload: oneRegister, Duration: 2 * second},
+			{Target: "paxos", Workload: oneRegister, Duration: 2 * second, Rate: 2000}, // more than a fast machine can decide
 			{Target: "paxos:leader=yes", Workload: oneRegister, Duration: 2 * second},
 		},
 	},

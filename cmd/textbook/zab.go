@@ -110,7 +110,7 @@ var zabClaims = []Claim{
 			{Text: "If the new leader has already committed a transaction, the deposed leader receives a snapshot instead.", Seen: only("zookeeper", deposed("snapshot"))},
 		},
 		Setups: []Setup{
-			{Target: "zookeeper:session=30s", Workload: set, Nodes: 3, Duration: 14 * second, Faults: append(slices.Clip(unheardLeader),
+			{Target: "zookeeper:session=30s", Workload: set, Nodes: 3, Duration: 14 * second, Repeat: 2, Faults: append(slices.Clip(unheardLeader),
 				step(nemesis.Partitions("clients-all:silent"), second, 13*second))}, // nobody writes any more
 			{Target: "zookeeper", Workload: set, Nodes: 3, Duration: 8 * second, Faults: unheardLeader, Repeat: 2},
 		},
