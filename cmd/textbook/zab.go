@@ -263,7 +263,8 @@ func syncedFromDisk(t *Trial) Evidence {
 	hit, away := t.fault(1)
 	missed, _ := t.acknowledged(away, "")
 	if lines := t.lines(hit.Leader, fromDisk); hit.Leader != "" && len(lines) > 0 {
-		how := fromDisk.FindStringSubmatch(lines[0].text)[1]
+		last := lines[len(lines)-1] // An earlier one may be from the cluster's start.
+		how := fromDisk.FindStringSubmatch(last.text)[1]
 		return shows(how != "Sending snapshot", "the follower was down for %v and missed %d writes; the leader logged %q", away, missed, how)
 	}
 	return misses("the leader's cache held everything the follower missed (%d writes, plus session transactions)", missed)
