@@ -32,11 +32,12 @@ func lossesOf(few, oneMore string) nemesis.Script {
 	return nemesis.Script{step(nemesis.Kills(few), 0, 7*second), step(nemesis.Kills(oneMore), 4*second, 3*second)}
 }
 
-// unheardLeader dies with proposals in its log that are lost on the way to the others.
+// unheardLeader dies with proposals in its log that are lost on the way to the others. The delay ends before the election, in
+// which it would let a follower reach the new leader's proxy before that leader listens.
 var unheardLeader = nemesis.Script{
 	step(nemesis.Kills("leader"), second+time.Millisecond, 5*second),
 	step(nemesis.Partitions("leader:reset"), second, second),
-	late("all", 40*time.Millisecond),
+	{Fault: nemesis.Latency("all"), For: second + 20*time.Millisecond, Effect: nemesis.Effect{Condition: cluster.Condition{Delay: 40 * time.Millisecond}}},
 }
 
 var zabClaims = []Claim{
