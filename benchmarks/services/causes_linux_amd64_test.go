@@ -2,6 +2,8 @@ package services
 
 import (
 	"fmt"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -50,6 +52,18 @@ func (b bug) assess(found cause.Cause) (_ string, kinds []string) {
 	return "not found", kinds
 }
 
+var reportRow = regexp.MustCompile(`(?m)^report +(\S+)$`)
+
+// reported returns the directory of the run that a hunt's summary shows. Another seed may have been saved after it.
+func (c command) reported(output string) string {
+	c.Helper()
+	row := reportRow.FindStringSubmatch(output)
+	if row == nil {
+		c.Fatal(output)
+	}
+	return filepath.Join(c.dir, filepath.Dir(row[1]))
+}
+
 // BenchmarkCauses compares the cause that a default hunt names with the bug's triggers.
 func BenchmarkCauses(b *testing.B) {
 	built, bugsBy := build(b, "../.."), map[string][]string{}
@@ -59,7 +73,7 @@ func BenchmarkCauses(b *testing.B) {
 			var kinds []string
 			hunt := c.hunt(planted.target, "--for=90s")
 			if hunt.status == 1 {
-				causes := cause.Read(c.latest()).Causes
+				causes := cause.Read(c.reported(hunt.output)).Causes
 				if len(causes) == 0 {
 					b.Fatal(hunt.output)
 				}
