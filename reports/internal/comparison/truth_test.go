@@ -197,7 +197,7 @@ func TestScreenOfScripts(t *testing.T) {
 		"no failover": {script: script{writesFrom: forever}, want: []string{
 			"store showed no violations", "store undecided: no failover", "linearizable; not tested with leader cut off",
 		}},
-		"none expected":  {script: script{writesFrom: forever, noFailover: true}, want: []string{"store yes no no no 0 s 6.0 s none"}},
+		"none expected":  {script: script{writesFrom: forever, noFailover: true}, want: []string{"store yes no no no 0 s ≥ 6.0 s none"}},
 		"leak":           {script: script{readsUntil: forever, writesUntil: forever, leaks: true}, want: []string{"undecided: clients reached"}},
 		"slow":           {script: script{slow: 150 * ms, anonymous: true}, want: []string{"store (random node) yes yes no no", "store names no leader"}},
 		"unknown leader": {script: script{writesFrom: takeover, anonymous: true}, want: []string{"the leader of store is unknown"}},
