@@ -2,6 +2,7 @@ package files
 
 import (
 	"bytes"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -111,6 +112,9 @@ func (f *fuzzer) step() string {
 		}
 		*slot, r = descriptor(r), 0
 	}
+	if strings.HasPrefix(c.name, "rename") && errors.Is(err, unix.ENOTEMPTY) && f.hasSlashAfterFile(c.args[1], c.args[3]) {
+		err = unix.ENOTDIR // Both errors apply, and kernels differ in which they check first.
+	}
 	if stat.Mode&unix.S_IFMT == unix.S_IFDIR { // these vary between file systems
 		stat.Size, stat.Nlink = 0, 0
 	}
@@ -119,6 +123,17 @@ func (f *fuzzer) step() string {
 		return is || arg == any(&stat) || arg == any(vector) || arg == any(into)
 	})
 	return fmt.Sprintf("%s%s = %d, %v; mode %o, size %d, links %d, data %x", c.name, describe(args), r, err, stat.Mode, stat.Size, stat.Nlink, slices.Compact(data))
+}
+
+// hasSlashAfterFile reports whether a rename has a path that ends in a slash, although its source is no directory.
+func (f *fuzzer) hasSlashAfterFile(from, to any) bool {
+	source, target := fmt.Sprint(from), fmt.Sprint(to)
+	if !strings.HasSuffix(source, "/") && !strings.HasSuffix(target, "/") {
+		return false
+	}
+	var stat unix.Stat_t
+	_, err := f.call(unix.SYS_NEWFSTATAT, f.dir, strings.TrimRight(source, "/"), &stat, unix.AT_SYMLINK_NOFOLLOW)
+	return err == nil && stat.Mode&unix.S_IFMT != unix.S_IFDIR
 }
 
 // Random calls return the same as on the real file system and leave the same files. A power loss or a
