@@ -37,7 +37,11 @@ func lossesOf(few, oneMore string) nemesis.Script {
 var unheardLeader = nemesis.Script{
 	step(nemesis.Kills("leader"), second+time.Millisecond, 5*second),
 	step(nemesis.Partitions("leader:reset"), second, second),
-	{Fault: nemesis.Latency("all"), For: second + 20*time.Millisecond, Effect: nemesis.Effect{Condition: cluster.Condition{Delay: 40 * time.Millisecond}}},
+	{
+		Fault:  nemesis.Latency("all"),
+		For:    second + 20*time.Millisecond,
+		Effect: nemesis.Effect{Condition: cluster.Condition{Delay: 40 * time.Millisecond}},
+	},
 }
 
 var zabClaims = []Claim{
