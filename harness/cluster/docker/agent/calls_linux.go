@@ -38,14 +38,35 @@ const (
 	timeWaitLength = time.Minute
 )
 
+// These are values of diagRequest.States.
+const (
+	anyState       = math.MaxUint32
+	listeningState = 1 << unix.BPF_TCP_LISTEN
+)
+
+// listeningPorts returns the TCP ports on which the node listens. Reading /proc/net/tcp is the last resort, because
+// the kernel then visits every connection of the machine.
+func listeningPorts() (ports []uint16) {
+	for _, message := range dumpSockets(listeningState) {
+		var s diagSocket
+		if _, err := binary.Decode(message.Data, binary.NativeEndian, &s); err == nil {
+			ports = append(ports, s.port())
+		}
+	}
+	if len(ports) == 0 {
+		return xslices.Map(listeners(), netip.AddrPort.Port)
+	}
+	return ports
+}
+
 // recentServers returns the addresses that the node has called, and has recently heard from.
 // It misses a connection that the server has closed, because that leaves no socket here.
 func recentServers() (servers []netip.AddrPort) {
-	listening := xslices.Map(listeners(), netip.AddrPort.Port)
-	for _, message := range slices.Concat(dumpSockets(unix.AF_INET), dumpSockets(unix.AF_INET6)) {
+	listening := listeningPorts()
+	for _, message := range dumpSockets(anyState) {
 		var s diagSocket
 		size, err := binary.Decode(message.Data, binary.NativeEndian, &s)
-		accepted := slices.Contains(listening, binary.BigEndian.Uint16(s.Port[:]))
+		accepted := slices.Contains(listening, s.port())
 		if err == nil && !accepted && s.silence(message.Data[size:]) < sites.Recently {
 			servers = append(servers, s.peer())
 		}
@@ -53,19 +74,25 @@ func recentServers() (servers []netip.AddrPort) {
 	return servers
 }
 
-// dumpSockets returns a message for each TCP socket of an address family. There are none if the kernel cannot list them.
-func dumpSockets(family uint8) []netlink.Message {
+// dumpSockets returns a message for each TCP socket in one of the states. There are none if the kernel cannot list them.
+func dumpSockets(states uint32) []netlink.Message {
+	return slices.Concat(dumpFamily(unix.AF_INET, states), dumpFamily(unix.AF_INET6, states))
+}
+
+func dumpFamily(family uint8, states uint32) []netlink.Message {
 	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
 	if err != nil {
 		return nil
 	}
 	defer conn.Close()
-	request := diagRequest{Family: family, Protocol: unix.IPPROTO_TCP, Extensions: 1 << (diagInfo - 1), States: math.MaxUint32}
+	request := diagRequest{Family: family, Protocol: unix.IPPROTO_TCP, Extensions: 1 << (diagInfo - 1), States: states}
 	data, _ := binary.Append(nil, binary.NativeEndian, request) // Its size is fixed.
 	header := netlink.Header{Type: unix.SOCK_DIAG_BY_FAMILY, Flags: netlink.Request | netlink.Dump}
 	messages, _ := conn.Execute(netlink.Message{Header: header, Data: data})
 	return messages
 }
+
+func (s diagSocket) port() uint16 { return binary.BigEndian.Uint16(s.Port[:]) }
 
 func (s diagSocket) peer() netip.AddrPort {
 	address := netip.AddrFrom16(s.Peer).Unmap()

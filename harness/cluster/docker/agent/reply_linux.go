@@ -143,7 +143,7 @@ func (q *replyQueue) update(request replyRequest) (lost *lostReply, peers []neti
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(request.Peers) > 0 {
-		q.listening = xslices.Map(listeners(), netip.AddrPort.Port)
+		q.listening = listeningPorts()
 		q.holds = append(q.holds, &replyHold{replyRequest: request, skipped: map[netip.Addr]int{}})
 	}
 	if i := slices.IndexFunc(q.holds, func(h *replyHold) bool { return h.Hold == request.Hold }); i >= 0 {
@@ -161,7 +161,18 @@ func (q *replyQueue) update(request replyRequest) (lost *lostReply, peers []neti
 
 // recent returns the peer of a recent reply that the request covers, or nil.
 func (q *replyQueue) recent(request replyRequest) *lostReply {
-	servers := recentServers()
+	servers := q.recentlySeen()
+	if !slices.ContainsFunc(servers, request.covers) {
+		servers = recentServers() // which is slow on a machine with many connections
+	}
+	if i := slices.IndexFunc(servers, request.covers); i >= 0 {
+		return &lostReply{Peer: servers[i].Addr()}
+	}
+	return nil
+}
+
+// recentlySeen returns the addresses whose replies have recently passed the queue.
+func (q *replyQueue) recentlySeen() (servers []netip.AddrPort) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for server, at := range q.replied {
@@ -169,10 +180,7 @@ func (q *replyQueue) recent(request replyRequest) *lostReply {
 			servers = append(servers, server)
 		}
 	}
-	if i := slices.IndexFunc(servers, request.covers); i >= 0 {
-		return &lostReply{Peer: servers[i].Addr()}
-	}
-	return nil
+	return servers
 }
 
 // sendReset ends the hold's connection, if it has one. The error of a verdict means that the queue is gone, which its

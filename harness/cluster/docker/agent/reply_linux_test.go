@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -115,5 +116,29 @@ func TestRecentReplies(t *testing.T) {
 	}
 	if hasRecent(map[netip.Addr]uint16{peerAddr: port + 1}) {
 		t.Error("a reply from another port counts")
+	}
+}
+
+func TestListeningPorts(t *testing.T) {
+	port := func(address net.Addr) uint16 { return netip.MustParseAddrPort(address.String()).Port() }
+	w := newWorld(t, cluster.DelayFault)
+	w.call(t) // A connection's port does not count.
+	var got, want []uint16
+	w.node.do(t, func() error {
+		for _, network := range []string{"tcp4", "tcp"} { // The second is an IPv6 socket, if the kernel has those.
+			listener, err := new(net.ListenConfig).Listen(t.Context(), network, ":0")
+			if err != nil {
+				return err
+			}
+			defer listener.Close()
+			want = append(want, port(listener.Addr()))
+		}
+		got = listeningPorts()
+		return nil
+	})
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		t.Errorf("got the ports %v, want %v", got, want)
 	}
 }
