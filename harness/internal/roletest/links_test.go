@@ -1,9 +1,12 @@
 package roletest
 
 import (
+	"context"
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,6 +31,47 @@ func shortTrial(t *testing.T, world cluster.World, s service, faults string) har
 	return trial
 }
 
+// enoughReplies is how many replies a trial of [lossyTrial] loses at least, unless that takes over a minute.
+const enoughReplies = 8
+
+// untilLost goes on after the faults phase until enough replies have been lost. On a busy machine, the agents can
+// need the whole phase to prepare one fault.
+type untilLost struct{ harness.Nemesis }
+
+func (n untilLost) Play(phase context.Context, stage harness.Stage) error {
+	ctx, stop := context.WithCancel(context.WithoutCancel(phase))
+	defer stop()
+	var lost atomic.Int64
+	stopIfDone := func() {
+		if phase.Err() != nil && lost.Load() >= enoughReplies {
+			stop()
+		}
+	}
+	defer context.AfterFunc(phase, stopIfDone)()
+	record := stage.Record
+	stage.Record = func(event history.Event) {
+		record(event)
+		if event.Type == history.Heal {
+			lost.Add(1)
+			stopIfDone()
+		}
+	}
+	stage.Duration = time.Minute
+	err := n.Nemesis.Play(ctx, stage)
+	if err == nil && lost.Load() == 0 {
+		return errors.New("no reply was lost")
+	}
+	return err
+}
+
+// lossyTrial returns a short trial whose faults are all lost replies.
+func lossyTrial(t *testing.T, world cluster.World, s service, faults string) harness.Trial {
+	t.Helper()
+	trial := shortTrial(t, world, s, faults)
+	trial.Nemesis = untilLost{trial.Nemesis}
+	return trial
+}
+
 // The server that retries applies exactly those increments twice whose replies were lost.
 func TestLostReplyRepeatsAnUpdate(t *testing.T) {
 	inEachWorld(t, func(t *testing.T, world cluster.World) {
@@ -35,14 +79,14 @@ func TestLostReplyRepeatsAnUpdate(t *testing.T) {
 			testtier.Nightly(t, "repeats the trials of netns, which has the same agent")
 		}
 		const faults = "lostreply:every=100ms:for=50ms"
-		recorded, _ := run(t, shortTrial(t, world, retry, faults), checker.NotAsClaimed)
+		recorded, _ := run(t, lossyTrial(t, world, retry, faults), checker.NotAsClaimed)
 		modes := xslices.Distinct(xslices.Map(injected(recorded), func(e history.Event) string { return e.Mode }))
 		if len(modes) != 2 {
 			t.Errorf("the lost replies had the modes %q, want both", modes)
 		}
 
 		// Without retries, the client of each lost reply gets an error, and no other does.
-		recorded, result := run(t, shortTrial(t, world, "", faults), checker.AsClaimed)
+		recorded, result := run(t, lossyTrial(t, world, "", faults), checker.AsClaimed)
 		unanswered := 0
 		for o := range recorded.History.Each() {
 			if strings.Contains(o.Error, "lost its store") {
@@ -70,7 +114,7 @@ func TestLostReplyOnOnePort(t *testing.T) {
 		}
 		const system = retry + " " + polls
 		for port, want := range map[string]checker.Conformance{"main": checker.AsClaimed, storePort: checker.NotAsClaimed} {
-			trial := shortTrial(t, world, system, "lostreply:reset:every=100ms:port="+port)
+			trial := lossyTrial(t, world, system, "lostreply:reset:every=100ms:port="+port)
 			recorded, _ := run(t, trial, want)
 			if stored, err := history.ReadManifest(recorded.Dir); err != nil || stored.Version != fileversion.EpisodesTrial {
 				t.Errorf("the run has version %d (%v)", stored.Version, err)
@@ -79,7 +123,7 @@ func TestLostReplyOnOnePort(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			trial.Nemesis = replay
+			trial.Nemesis = untilLost{replay}
 			trial.Dir = t.TempDir()
 			run(t, trial, want)
 		}
@@ -93,7 +137,7 @@ func TestLostReplyPrefersRepliesToTheNamedNode(t *testing.T) {
 		}
 		// The store answers the polls of every server, and calls nobody. N2 polls it, and answers the polls of n3.
 		for victim, want := range map[string]string{"n2": "n1>n2", "n1": "n1>n[234]"} {
-			recorded, _ := run(t, shortTrial(t, world, polls, "lostreply:"+victim+":reset:every=100ms"), checker.AsClaimed)
+			recorded, _ := run(t, lossyTrial(t, world, polls, "lostreply:"+victim+":reset:every=100ms"), checker.AsClaimed)
 			links := lostLinks(recorded)
 			unwanted := func(link string) bool { return !regexp.MustCompile(want).MatchString(link) }
 			if len(links) == 0 || slices.ContainsFunc(links, unwanted) {
