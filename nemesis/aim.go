@@ -47,6 +47,10 @@ func (p *player) aim(ctx context.Context, f *fault) error {
 		if f.leader, err = p.leaderFor(ctx, *f); err != nil {
 			return err
 		}
+		if f.part == cases.Follower && slices.Contains(order, p.lastLeader) {
+			// The leader that the previous case has deposed may still be catching up, unlike an ordinary follower.
+			order = append(without(order, []cluster.Node{p.lastLeader}), p.lastLeader)
+		}
 		p.lastLeader = f.leader
 		order = f.shape.place(f.leader, order)
 	case f.shape.writer:

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/cases"
 )
 
 func TestCasesComeFromTheRequestedFaults(t *testing.T) {
@@ -32,6 +34,24 @@ func TestCasesComeFromTheRequestedFaults(t *testing.T) {
 			t.Errorf("%s has the cases %q, want %s", text, got, want)
 		}
 	}
+}
+
+func TestFollowerCaseSparesTheDeposedLeader(t *testing.T) {
+	run(t, 3, func(f *fake) []fault {
+		f.leader = func() (cluster.Node, error) {
+			if time.Since(f.began) < 1500*time.Millisecond {
+				return "n1", nil
+			}
+			return "n2", nil
+		}
+		leader := a(1, &kill, find(t, &kill, "leader"), 1, 2, "n1", "n2", "n3")
+		follower := a(2, &kill, find(t, &kill, "follower"), 3, 4, "n1", "n2", "n3")
+		leader.part, follower.part = cases.Leader, cases.Follower
+		return []fault{leader, follower}
+	}, func(t *testing.T, f *fake, err error) {
+		wantHealed(t, f, err)
+		wantEvents(t, f, "1s inject kill leader [n1]", "2s heal kill leader [n1]", "3s inject kill follower [n3]", "4s heal kill follower [n3]")
+	})
 }
 
 func TestInvalidCases(t *testing.T) {
