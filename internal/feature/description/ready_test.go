@@ -65,7 +65,7 @@ func TestReady(t *testing.T) {
 		"no node answers": {system: System{Readiness: answeredBy()}, want: "n2 is not ready"},
 		"one node answers": {
 			system: System{Dialect: Dialect{LeaderOnlyAdvice: "say so"}, Readiness: answeredBy("n3")},
-			want:   "n2 is not ready; only n3 serves requests, so if that is the leader, say so",
+			want:   "n2 is not ready; only n3 serves requests so far; if the others never do because they are followers, say so",
 		},
 		"the leader answers": {system: System{Target: leaderOnly, Readiness: answeredBy("n3")}},
 		"a follower must listen": {
