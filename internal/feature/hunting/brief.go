@@ -69,6 +69,9 @@ func (d Description) addFailure(s *summary.Summary, knownFindings string) {
 			s.Add("not finished", "for that finding, "+other.unfinished)
 		}
 	}
+	if unsaved := d.result.unsaved; len(unsaved) > 0 {
+		s.Add("also seen", plural.And(unsaved)+", which no saved run shows")
+	}
 	d.addTested(s, fmt.Sprintf("found in %d of ", d.findings[0].Seeds))
 	s.AddFrequent("could not run", "trial", d.result.NotRun)
 	if s.Finding != "" {
@@ -114,7 +117,7 @@ func (f Finding) show(s *summary.Summary) {
 		s.Lost = lostIn(f.shrunk.Check)
 		s.Show(f.shrunk.Run, f.shrunk.Violation)
 		if f.shrunk.From == f.shrunk.To {
-			s.Add("not shrunk", "no smaller run was found in time; rashomon shrink tries for longer")
+			s.Add("not shrunk", "no smaller run was found in time, so the report shows a whole replay; rashomon shrink tries for longer")
 		} else {
 			s.Add("shrunk", fmt.Sprintf("from %v to %v; recurred %s", f.shrunk.From, f.shrunk.To, f.shrunk.Recurrence()))
 		}

@@ -23,12 +23,13 @@ import (
 type group struct {
 	Finding
 	titles    map[string]bool // of all violations in those seeds
+	shown     []string        // what contradicts the claim in the saved run
 	announced string          // the directory of a run whose path has been printed, and which must therefore stay
 }
 
 // addViolations adds a run to the group of its foremost violation. It replaces the group's saved run
 // if the violation appeared sooner.
-func (t *tally) addViolations(run trialloop.Run, violations []anomaly.Violation, expected bool) (news string, err error) {
+func (t *tally) addViolations(run trialloop.Run, violations []anomaly.Violation, unexpected []string, expected bool) (news string, err error) {
 	foremost, seed := violations[0], run.Trial.Seed
 	if i := slices.IndexFunc(violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.LostCommit }); expected && i >= 0 {
 		foremost = violations[i] // a loss usually begins as a stale read, and matters more
@@ -68,11 +69,39 @@ func (t *tally) addViolations(run trialloop.Run, violations []anomaly.Violation,
 		err = os.RemoveAll(g.Dir)
 	}
 	g.Example = Example{Violation: foremost, Trial: run.Trial, Dir: dir, Command: run.Manifest.Command, Checked: checked}
+	g.shown = unexpected
 	if t.announce != nil && news != "" && !expected && err == nil {
 		g.announced = dir
 		t.announce(g.Example)
 	}
 	return news, err
+}
+
+// addUnexpected counts what contradicts the claim in a seed.
+func (t *tally) addUnexpected(seed uint64, names []string) {
+	for _, name := range names {
+		if !slices.Contains(t.Unexpected, name) {
+			t.Unexpected = append(t.Unexpected, name)
+			t.sightings = append(t.sightings, sighting{name, seed})
+		}
+	}
+}
+
+// A sighting is the first seed that showed a kind of violation.
+type sighting struct {
+	name string
+	seed uint64
+}
+
+// describeUnsaved returns the kinds of violations that the verdict names, but that no saved run shows.
+func (t *tally) describeUnsaved() (unsaved []string) {
+	for _, s := range t.sightings {
+		shows := func(g *group) bool { return slices.Contains(g.shown, s.name) }
+		if !t.savesAll && !slices.ContainsFunc(t.groups, shows) {
+			unsaved = append(unsaved, fmt.Sprintf("%s (seed %d)", s.name, s.seed))
+		}
+	}
+	return unsaved
 }
 
 func isKnown(v anomaly.Violation) bool { return v.Known != "" }

@@ -86,6 +86,7 @@ type Result struct {
 	replaced  []error       // why some sorts of seed could not be run
 	skipped   []string      // what the trials after the seeds could not test, and why
 	saved     []string      // the directories of all runs, if the search saves them all
+	unsaved   []string      // those of Unexpected that no saved run shows, each with a seed
 
 	advice map[checker.Conformance][]summary.Row // for the author of a rashomontest.System, by the seeds' verdict
 }

@@ -48,6 +48,7 @@ type tally struct {
 	mu sync.Mutex // add changes the fields below while progress reads them
 	Result
 	groups    []*group
+	sightings []sighting
 	races     []Finding       // from the race detector, and so from no seed
 	sometimes map[string]bool // whether each sometimes assertion has held
 	caveats   caveatTally
@@ -143,7 +144,7 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 		verdict := run.Result.AsClaimed
 		t.advice[verdict] = xslices.Distinct(append(t.advice[verdict], systemtest.Advice(manifest.Claim, run.Result)...))
 	}
-	t.Unexpected = xslices.Distinct(append(t.Unexpected, unexpected...))
+	t.addUnexpected(run.Trial.Seed, unexpected)
 	seed.Verdict, seed.Outcome = outcomeOf(run.Result, violations, violated)
 	if len(violations) == 0 {
 		if violated { // it must not pass for lack of a violation to show
@@ -155,7 +156,7 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 		}
 		return "", err
 	}
-	return t.addViolations(run, violations, !violated)
+	return t.addViolations(run, violations, unexpected, !violated)
 }
 
 // addNoFailover keeps the first trial in which no node took over.
@@ -344,6 +345,7 @@ func (t *tally) progress() string {
 func (t *tally) result() Result {
 	result := t.Result
 	result.Undecided = maps.Clone(t.Undecided)
+	result.unsaved = t.describeUnsaved()
 	result.addPromises(t.promises)
 	result.Elapsed, result.Findings = time.Since(t.began), slices.Concat(t.races, mergeGroups(t.groups))
 	if !t.violated() { // otherwise the hunt may have stopped after any number of seeds

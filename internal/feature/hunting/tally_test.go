@@ -17,6 +17,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 )
 
@@ -76,6 +78,20 @@ func TestOneBugIsOneFinding(t *testing.T) {
 	for _, dir := range []string{f.Dir, f.Others[0].Dir} {
 		if _, err := history.ReadManifest(dir); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+func TestViolationWithoutASavedRunGetsItsSeed(t *testing.T) {
+	both := violating(3*time.Second, anomaly.LostCommit, anomaly.StaleRead)
+	for want, other := range map[string]checker.Result{
+		"stale read (seed 7)": violating(time.Second, anomaly.LostCommit), // This run is kept, because it fails sooner.
+		"":                    violating(5*time.Second, anomaly.LostCommit),
+	} {
+		result := resultOf(t, recorded(t, 7, "kill", both, nil), recorded(t, 8, "kill", other, nil))
+		row := xslices.Find(Describe(result).Brief().Rows, func(row summary.Row) bool { return row.Label == "also seen" })
+		if got := strings.TrimSuffix(row.Text, ", which no saved run shows"); got != want {
+			t.Errorf("got %q, want %q", row.Text, want)
 		}
 	}
 }
