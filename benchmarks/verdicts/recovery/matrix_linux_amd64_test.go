@@ -80,13 +80,13 @@ func checkCells(t *testing.T, world string, cells ...cell) {
 			t.Parallel()
 			dir, summary := r.run(t, c)
 			t.Log(summary)
-			c.check(t, dir, summary)
+			c.check(t, world, dir, summary)
 		})
 	}
 }
 
-func (c cell) check(t *testing.T, dir, summary string) {
-	found := c.truth(t, dir)
+func (c cell) check(t *testing.T, world, dir, summary string) {
+	found := c.truth(t, world, dir)
 	want := c.permitted(t, found)
 
 	text, err := os.ReadFile(filepath.Join(dir, "result.json"))

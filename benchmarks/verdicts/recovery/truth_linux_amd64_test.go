@@ -73,7 +73,7 @@ func readTruth(t *testing.T, dir, node string) truth {
 
 // truth returns the record of the node whose defect ended first. It ends the test unless the trial went as the
 // cell intends.
-func (c cell) truth(t *testing.T, dir string) (shortest truth) {
+func (c cell) truth(t *testing.T, world, dir string) (shortest truth) {
 	t.Helper()
 	asked := 0
 	for _, node := range c.nodes() {
@@ -85,7 +85,7 @@ func (c cell) truth(t *testing.T, dir string) (shortest truth) {
 			continue
 		case found.manner != c.defect.Manner:
 			t.Fatalf("the defect of %s never triggered", node)
-		case len(found.servedBefore) < len(wire.Requests) && !c.staysAtOneNode():
+		case len(found.servedBefore) < len(wire.Requests) && !c.staysAtOneNode(world):
 			t.Fatalf("before its defect, %s served only %v", node, found.servedBefore)
 		case found.manner == wire.Waits && found.lasted < longPartition+2*c.bound:
 			t.Fatalf("%s waited only %v for TCP, which needs no allowance", node, found.lasted)
@@ -102,8 +102,10 @@ func (c cell) truth(t *testing.T, dir string) (shortest truth) {
 }
 
 // staysAtOneNode reports whether the load visits the other nodes only after the check, by "Which nodes a load uses" in drivers.md.
-func (c cell) staysAtOneNode() bool {
-	return (c.load == command || c.load == function) && len(c.stores) == 0 && len(c.servers) > 1
+func (c cell) staysAtOneNode(world string) bool {
+	countsPackets := world != "docker" // Its cells have no faults on links.
+	seesStore := len(c.stores) > 0 && countsPackets
+	return (c.load == command || c.load == function) && len(c.servers) > 1 && !seesStore
 }
 
 // mayMiss reports whether a defect was cured before the load had to observe it. By drivers.md, a load that is not spread
