@@ -134,7 +134,8 @@ func (s System) SuggestLeaderOnly(ctx context.Context, c cluster.Cluster, err er
 	if len(answering) != 1 || ctx.Err() != nil {
 		return err
 	}
-	return fmt.Errorf("%w; only %s serves requests so far; if the others never do because they are followers, %s", err, answering[0], s.Dialect.LeaderOnlyAdvice)
+	return fmt.Errorf("%w; only %s serves requests so far; if the others never do because they are followers, %s",
+		err, answering[0], s.Dialect.LeaderOnlyAdvice)
 }
 
 func (s System) isFatal(err error) bool { return s.Dialect.IsFatal != nil && s.Dialect.IsFatal(err) }
