@@ -44,7 +44,7 @@ func (c Comparison) briefWith(table view.Grid, shown int) string {
 	var w strings.Builder
 	c.writeSentences(&w)
 	if shown > 0 {
-		view.Grid{Columns: table.Columns, Sections: table.Sections[:shown]}.WriteText(&w)
+		view.Grid{Columns: table.Columns, Sections: table.Sections[:shown]}.WriteUnindented(&w)
 		writeLegends(&w, legends(c.blocks()[:shown]))
 		note := sampleNote(c.blocks()[:shown])
 		if left := len(table.Sections) - shown; left > 0 {

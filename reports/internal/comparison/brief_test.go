@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
@@ -86,6 +87,25 @@ func TestBriefTextGivesUpBlankLinesBeforeACase(t *testing.T) {
 	}
 	if text := c.briefText(); !fits(text) || strings.Contains(text, "more case") {
 		t.Errorf("want all cases on one screen:\n%s", text)
+	}
+}
+
+// A label on a line of its own costs a line in every case, so the table must first use all columns of the terminal.
+func TestBriefTableUsesTheWidthOfTheTerminal(t *testing.T) {
+	const terminalColumns = 100
+	entry, _ := scripts["split brain"].try(t)
+	c := compare(entry)
+	widest := 0
+	for length := 1; length < terminalColumns/2; length++ {
+		name := strings.Repeat("x", length)
+		c.Systems[0].Name = name
+		row := regexp.MustCompile(`\n(  ` + name + `  .*)\n`).FindStringSubmatch(c.briefText())
+		if row != nil {
+			widest = max(widest, utf8.RuneCountInString(row[1]))
+		}
+	}
+	if widest != terminalColumns {
+		t.Errorf("the widest row that begins with its label has %d columns, want %d", widest, terminalColumns)
 	}
 }
 

@@ -47,9 +47,10 @@ type Fact struct {
 }
 
 const (
-	screenColumns = 92 // 100, less the indentation of a test's log
-	gutter        = 2
-	factColumns   = 12
+	terminalColumns = 100
+	screenColumns   = terminalColumns - 8 // without the indentation of a test's log
+	gutter          = 2
+	factColumns     = 12
 )
 
 // GroupSize returns the number of columns in the group that begins at column i.
@@ -61,8 +62,8 @@ func (g Grid) GroupSize(i int) int {
 	return size
 }
 
-// widths returns the width of the labels and of each column, including gutters.
-func (g Grid) widths() (labels int, columns []int) {
+// widths returns the width of the labels and of each column, including gutters, for lines of the given width.
+func (g Grid) widths(width int) (labels int, columns []int) {
 	columns = xslices.Map(g.Columns, func(c Column) int { return textWidth(c.Name) + gutter })
 	for _, section := range g.Sections {
 		for _, row := range section.Rows {
@@ -76,12 +77,17 @@ func (g Grid) widths() (labels int, columns []int) {
 		group := columns[i : i+g.GroupSize(i)]
 		group[len(group)-1] += max(textWidth(c.Group)+gutter-xslices.Total(group), 0)
 	}
-	return max(min(labels, screenColumns+gutter-xslices.Total(columns)), 2*gutter), columns
+	return max(min(labels, width+gutter-xslices.Total(columns)), 2*gutter), columns
 }
 
-// WriteText writes the grid for a terminal. A label that does not fit gets a line of its own.
-func (g Grid) WriteText(w io.Writer) {
-	labels, columns := g.widths()
+// WriteText writes the grid for a terminal or a test's log. A label that does not fit gets a line of its own.
+func (g Grid) WriteText(w io.Writer) { g.writeWithin(w, screenColumns) }
+
+// WriteUnindented is like WriteText, but also uses the columns by which a test's log would be indented.
+func (g Grid) WriteUnindented(w io.Writer) { g.writeWithin(w, terminalColumns) }
+
+func (g Grid) writeWithin(w io.Writer, width int) {
+	labels, columns := g.widths(width)
 	write := func(line string, cells []string) {
 		for i, cell := range cells {
 			line = padded(line, labels+xslices.Total(columns[:i])) + cell
