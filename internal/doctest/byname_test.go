@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -82,8 +83,21 @@ func TestComparisonsAreFound(t *testing.T) {
 	}
 }
 
-// readSources parses the product. Benchmarks, examples and tests choose their faults and workloads as any user does.
-func readSources(t *testing.T) (sources []source) {
+// readSources returns the product's files. All tests share them, so they must not be changed.
+func readSources(t *testing.T) []source {
+	t.Helper()
+	sources, err := parsedProduct()
+	if err != nil || len(sources) == 0 {
+		t.Fatalf("found %d files: %v", len(sources), err)
+	}
+	return sources
+}
+
+var parsedProduct = sync.OnceValues(parseProduct)
+
+// parseProduct leaves out benchmarks, examples and tests, which choose their faults and workloads as any user does.
+func parseProduct() ([]source, error) {
+	var sources []source
 	files := token.NewFileSet()
 	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch base := path.Base(name); {
@@ -98,8 +112,5 @@ func readSources(t *testing.T) (sources []source) {
 		sources = append(sources, source{name, files, file})
 		return err
 	})
-	if err != nil || len(sources) == 0 {
-		t.Fatalf("found %d files: %v", len(sources), err)
-	}
-	return sources
+	return sources, err
 }
