@@ -173,6 +173,7 @@ var loggedStore = porcupine.Model{
 }
 
 func TestPorcupineLogs(t *testing.T) {
+	testtier.Full(t, "checks many histories")
 	all, err := porcupineLogs()
 	if err != nil {
 		testtier.Missing(t, err)

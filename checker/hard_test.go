@@ -166,6 +166,7 @@ func TestCounterBounds(t *testing.T) {
 
 // Sums of large amounts cannot be matched by a search, and the reason names the claim that can be checked.
 func TestUndecidedCounterOffersBounds(t *testing.T) {
+	testtier.Full(t, "exhausts the search's budget")
 	run := &history.Run{}
 	for i := range 60 {
 		run.History.Operations = append(run.History.Operations, history.Operation{

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A kvStore is the definition of the kv model: a list of changes, from which every answer follows.
@@ -344,6 +345,7 @@ func longKVHistory(count, watchers int, revisions bool) *history.Run {
 }
 
 func TestLongKVHistoriesAreValid(t *testing.T) {
+	testtier.Full(t, "checks long histories")
 	for name, run := range map[string]*history.Run{
 		"watched": longKVHistory(20_000, 2, true), "with hidden updates": longKVHistory(20_000, 0, true), "without revisions": longKVHistory(3000, 0, false),
 	} {

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A call is what the example models take; what it returns is an int.
@@ -326,6 +327,7 @@ func TestSearchDecidesWhatIsHard(t *testing.T) {
 
 // One partition that is hard leaves the others their verdicts.
 func TestCheckOperationsTakesTurns(t *testing.T) {
+	testtier.RealTime(t, "exhausts a time limit")
 	model := theCounters
 	model.Step = func(state, input, output any) (bool, any) {
 		c := input.(call)

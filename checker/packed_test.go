@@ -14,11 +14,13 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A packed history of registers is judged as the same one is whose operations are all in
 // memory: with the same witnesses, counts and statistics.
 func TestPackedIsJudgedTheSame(t *testing.T) {
+	testtier.Full(t, "checks many histories")
 	seen := map[string]int{}
 	for seed := range uint64(max(500, script.Histories(t)/5)) {
 		random := rand.New(rand.NewPCG(seed, 7))

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/checker/internal/simulate"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // hard is a history that Porcupine cannot decide: many concurrent writes of few
@@ -33,6 +34,7 @@ func hard(key string, n int) []history.Operation {
 }
 
 func TestBudget(t *testing.T) {
+	testtier.RealTime(t, "exhausts a time limit")
 	t.Run("time", func(t *testing.T) {
 		easy := script.Parse(t, "p1 n1 write easy 1 [0,1] ok\n p1 n1 read easy -> 1 [2,3] ok")
 		run := &history.Run{History: history.History{Operations: append(hard("hard", 60), easy.History.Operations...)}}

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/simulate"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/verdict/witnesstest"
 )
 
@@ -102,6 +103,7 @@ func isRecorded(v anomaly.Violation, index int, operations []history.Operation) 
 }
 
 func TestWitnessesAreRecordedOperationsAndEnough(t *testing.T) {
+	testtier.Full(t, "checks many histories")
 	bank := BankRules{Accounts: 3, Balances: []int64{9, 4, 0}}
 	increments := func(r *rand.Rand) []history.Operation { return drawCounter(r, []int64{1, 2}) }
 	for i, test := range []struct {

@@ -124,6 +124,7 @@ func (b bounded) Deadline() (time.Time, bool) { return b.deadline, true }
 // A trial that is late, because its cluster was slow to start or does not recover, is
 // cut short, and has its verdict before the test's deadline.
 func TestVerdictBeforeTheDeadline(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, slow := range map[string]bool{"slow start": true, "no recovery": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -317,6 +317,7 @@ func TestComparisonKeepsWhatOnlyTheMeasurementShowed(t *testing.T) {
 }
 
 func TestShortFaultsAimAtEveryLeaderOrAtNone(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	t.Parallel()
 	named := comparedStore{routing: forwarded, detection: 500 * time.Millisecond, namesLeader: true}
 	for other, want := range map[routing]bool{leaderOnly: true, forwarded: false} { // only the first shows its leader at every moment

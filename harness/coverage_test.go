@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -63,6 +64,7 @@ func appendByte(disk cluster.Disk, sync bool) error {
 }
 
 func TestCoverage(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for _, test := range []struct {
 		name, nemesis string
 		habits        habits

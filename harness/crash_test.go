@@ -218,6 +218,7 @@ func (l leaving) Close() error {
 
 // What a node has logged is quoted within bounds, as UTF-8.
 func TestCrashQuotesWithinBounds(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, c := range map[string]struct {
 		stderr, stdout, want string
 	}{

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -107,6 +108,7 @@ func outcomeOf(result checker.Result, err error) string {
 }
 
 func TestVerdictsOfDrivers(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	const forever = 1 << 30
 	missing := func(context.Context, drivers.Call) error { return drivers.NotStarted{Err: os.ErrNotExist} }
 	asserts := func(_ context.Context, call drivers.Call) error {

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -209,6 +210,7 @@ func (w renamedSet) Check(ctx context.Context, run *history.Run, options checker
 }
 
 func TestLateIsNotLost(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, workload := range map[string]func() harness.Workload{
 		"register": func() harness.Workload { return workloads.Register{} },
 		"set":      func() harness.Workload { return workloads.Set{} },

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -231,6 +232,7 @@ func (asker) Play(ctx context.Context, stage harness.Stage) error {
 // Calls that ignore their context hold the trial up no longer than their budget, and
 // are told of.
 func TestCallsThatIgnoreTheirContext(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, c := range map[string]struct {
 		plant  func(trial *harness.Trial, hang func())
 		want   string // the error; empty for none

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -70,6 +71,7 @@ func (c refusingClient) Write(ctx context.Context, key string, value int64) erro
 }
 
 func TestOnlyTheLeaderServes(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, c := range map[string]struct {
 		declared, stale bool
 		want            checker.Conformance

@@ -33,6 +33,7 @@ func (c loggingClient) Read(ctx context.Context, key string) (int64, bool, error
 
 // Split brain after a slow failover is found however the target names its leader.
 func TestEverySourceOfLeadersPacesTheSchedule(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, source := range map[string]func(*primarySystem, *harness.Trial){
 		"leaderships": func(s *primarySystem, trial *harness.Trial) {
 			trial.Target.Leaderships = func(context.Context, cluster.Cluster) (claims []harness.Leadership, _ error) {

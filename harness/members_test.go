@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -37,6 +38,7 @@ func (oneJoins) Play(ctx context.Context, stage harness.Stage) error {
 // A change without an answer is asked for again until there is one. If there never is, the members
 // themselves are asked, and if they do not know, either, the report says so.
 func TestAnswersOfMembers(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	lost := errors.New("no answer")
 	for name, c := range map[string]struct {
 		refusals int  // before Join answers

@@ -89,6 +89,7 @@ func (m measuredTrial) shards() []int {
 }
 
 func TestLagIsMeasured(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	forEachMeasuredTrial(t, func(t *testing.T, m measuredTrial) {
 		for _, kind := range []troubleKind{stalls, delays} {
 			for _, shard := range m.shards() {
@@ -108,6 +109,7 @@ func TestLagIsMeasured(t *testing.T) {
 }
 
 func TestOutagesAreMeasured(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	forEachMeasuredTrial(t, func(t *testing.T, m measuredTrial) {
 		for _, kind := range []troubleKind{refuses, drops, queues} {
 			for _, shard := range m.shards() {

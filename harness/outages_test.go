@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -19,6 +20,7 @@ import (
 const forGood = time.Hour
 
 func TestPromisesAboutOutages(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	const bound = "unavailable for at most 5s"
 	for name, c := range map[string]struct {
 		trouble
@@ -51,6 +53,7 @@ func TestPromisesAboutOutages(t *testing.T) {
 }
 
 func TestAnOutageFailsAlthoughItEndsBeforeTheRecoveryPhase(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, c := range map[string]struct {
 		trouble
 		want checker.Conformance
@@ -72,6 +75,7 @@ func TestAnOutageFailsAlthoughItEndsBeforeTheRecoveryPhase(t *testing.T) {
 
 // A node whose queue grows until requests time out is overloaded, whereas one that stops at once is not.
 func TestOverloadIsNoOutage(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for overloaded, want := range map[bool]checker.Conformance{true: checker.AsClaimed, false: checker.NotAsClaimed} {
 		synctest.Test(t, func(t *testing.T) {
 			var mu sync.Mutex

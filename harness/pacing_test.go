@@ -147,6 +147,7 @@ func TestTimeIsReservedForAPartition(t *testing.T) {
 }
 
 func TestOneWayPartitionDoesNotStandForAFullOne(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for seed := range uint64(4) {
 		recorded, _ := runPrimary(t, &primarySystem{detection: 30 * time.Second}, func(trial *harness.Trial) {
 			trial.Nemesis, trial.Seed = nemesis.Partitions("leader", "leader-deaf"), seed+1
@@ -234,6 +235,7 @@ func TestWritesAreAcknowledgedBetweenFaults(t *testing.T) {
 }
 
 func TestRecoveryAfterARestart(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, c := range map[string]struct {
 		system  *primarySystem
 		timeout time.Duration

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -80,6 +81,7 @@ func together(operations []history.Operation) (count int) {
 }
 
 func TestOneAtATime(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	reads := each(math.MaxInt, history.Read)
 	for _, c := range []struct {
 		name  string

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/assert"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // wantOutcome checks that the result has exactly the anomaly, or else a gap, or else is valid.
@@ -38,6 +39,7 @@ func wantOutcome(t *testing.T, result checker.Result, name anomaly.Name, gap str
 }
 
 func TestProbe(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	type state = harness.NodeState
 	at := func(index uint64) state { return state{Term: 2, Applied: index, Hash: fmt.Sprint("h", index)} }
 	const end = 1000 // the index of the idle cluster, from 5 s on

@@ -15,12 +15,14 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // What does not serve again within the budget is recorded: nodes, and kinds of
 // operations.
 func TestUnserved(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	lost := harness.Definite(errors.New("stream not found"))
 	for _, c := range []struct {
 		name         string
@@ -77,6 +79,7 @@ func TestUnserved(t *testing.T) {
 
 // A cluster that was slow to start may be as slow to recover.
 func TestRecoveryOfASlowCluster(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for startup, unserved := range map[time.Duration]bool{time.Second: true, 45 * time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {
 			s, began := &store{}, time.Now()

@@ -18,10 +18,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
 func TestOneKindOfRequestMustRecover(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, c := range map[string]struct {
 		node   string
 		length time.Duration
@@ -52,6 +54,7 @@ func TestOneKindOfRequestMustRecover(t *testing.T) {
 }
 
 func TestFailureAfterMaintenanceIsNotCalledFaultless(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, c := range map[string]struct {
 		broken []string
 		took   time.Duration // by the later compactions; one that takes time ends a period without active faults
@@ -138,6 +141,7 @@ func TestAnExcusedOutageIsNamed(t *testing.T) {
 }
 
 func TestDriversAtSeveralNodes(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	failsAt := func(node string, from int) driverFunc {
 		return func(ctx context.Context, call drivers.Call) error {
 			if call.Node == node && call.Number >= from {
@@ -193,6 +197,7 @@ func TestDriversAtSeveralNodes(t *testing.T) {
 
 // Unless the faults wait, the node is back before the recovery timeout at the end of the trial has passed.
 func TestARestartWaitsForAStuckNode(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for length, want := range map[time.Duration]checker.Conformance{20 * time.Second: checker.AsClaimed, 80 * time.Second: checker.NotAsClaimed} {
 		synctest.Test(t, func(t *testing.T) {
 			s, stuck := &store{}, time.Now().Add(1500*time.Millisecond)

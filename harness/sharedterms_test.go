@@ -15,10 +15,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // N1 logs that it has won term 1 of shard a, and n2 logs the test's line.
 func TestTwoNodesLogOneTerm(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	const (
 		term     = `won (\w+)`
 		sharded  = `(?P<shard>\w+): won (\w+)`

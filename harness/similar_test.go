@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -38,6 +39,7 @@ func savedWriteAndRead(t *testing.T, neighbours string) string {
 }
 
 func TestCheckConfirmsTheFixOfASavedRun(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	t.Chdir(t.TempDir()) // where the directories of failed runs stay
 	const often = `{"version": 1, "seed": 1, "replayed": {"failed": 5, "runs": 10}}`
 	for _, c := range []struct {

@@ -10,9 +10,11 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestIdentifyExecutable(t *testing.T) {
+	testtier.Full(t, "hashes the test binary")
 	dir, script := t.TempDir(), []byte("#!/bin/sh\nexit 1\n")
 	path := filepath.Join(dir, "store")
 	if err := os.WriteFile(path, script, 0o755); err != nil {

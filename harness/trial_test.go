@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -364,6 +365,7 @@ func (f *fakeTB) Errorf(format string, arguments ...any) {
 func (f *fakeTB) Fatalf(format string, arguments ...any) { f.Errorf(format, arguments...) }
 
 func TestCheckFailsTheTestUnlessItIsAsClaimed(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	t.Chdir(t.TempDir()) // where run directories of failed trials stay
 	forget := func(_ context.Context, node, kind string, do func()) error {
 		if node == "n2" && kind == "write" {

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -27,6 +28,7 @@ func delay(ctx context.Context, d time.Duration) error {
 }
 
 func TestTimeoutAndRateAreDerived(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, c := range map[string]struct {
 		read, write, timeout time.Duration
 		rate                 float64
@@ -140,6 +142,7 @@ func TestWaitingForTheClusterIsPrintedOnce(t *testing.T) {
 }
 
 func TestSlowStart(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	healthChecks := cluster.Services{
 		Checks: map[string]cluster.Check{"config": {Patience: 3 * time.Minute}, "n1": {Patience: 2 * time.Minute}},
 		After:  map[string]map[string]cluster.Stage{"n1": {"config": cluster.Healthy}},

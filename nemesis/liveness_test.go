@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A livenessOutcome is the state of a fake cluster while the stage waited for the quorum.
@@ -60,6 +61,7 @@ func mustParseLiveness(t *testing.T, faults string) harness.Nemesis {
 }
 
 func TestLivenessLeavesOnlyPermittedFaults(t *testing.T) {
+	testtier.Full(t, "tries many seeds")
 	n := mustParseLiveness(t, "partition,partition:clients,kill,pause,latency,clock,slowdisk,overlap")
 	for _, claim := range []history.Availability{history.WithMajority, history.WithPartialPartitions} {
 		withFaults, withOneWayCuts := 0, 0

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // a is a fault from one second to another, on the nodes in their order.
@@ -471,6 +472,7 @@ func TestPanicHeals(t *testing.T) {
 // All families at once, many seeds: whatever overlaps, everything is healed and
 // every fault is either injected and healed, or skipped.
 func TestOverlappingSchedules(t *testing.T) {
+	testtier.Full(t, "tries many seeds")
 	for seed := range uint64(100) {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFake(5)

@@ -16,11 +16,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
 // Real processes are killed, paused and cut off, and all come back.
 func TestProcesses(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	const nodes = 3
 	logs := t.TempDir()
 	world := process.World()

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func mustPlan(t testing.TB, s Schedule, nodes int, duration time.Duration, seed uint64) ([]fault, []history.Event) {
@@ -113,6 +114,7 @@ func TestPlanIsBalanced(t *testing.T) {
 }
 
 func TestPlanProperties(t *testing.T) {
+	testtier.Full(t, "tries many seeds")
 	rapid.Check(t, func(t *rapid.T) {
 		s := Combine(Partitions(), Kills(), Pauses(), Latency(), Loss(), Flaky(), Slow(), Clocks())
 		s.Interval = time.Duration(rapid.Int64Range(int64(10*time.Millisecond), int64(10*time.Second)).Draw(t, "interval"))

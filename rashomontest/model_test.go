@@ -140,6 +140,7 @@ func play(t *testing.T, model rashomontest.Model, m *memory, engine checker.Engi
 }
 
 func TestModelsWithUnknownOutcomes(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, change := range map[string]func(*counters, *porcupine.Model){
 		"no mark":   func(*counters, *porcupine.Model) {},
 		"read-only": func(c *counters, _ *porcupine.Model) { c.ReadOnly = func(r request) bool { return r.add == 0 } },

@@ -206,6 +206,7 @@ func TestPeersAreInNumericOrder(t *testing.T) {
 
 // Every module that the package links enters its users' go.mod.
 func TestLinksFewModules(t *testing.T) {
+	testtier.Full(t, "runs the go command")
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{with .Module}}{{.Path}}{{end}}", ".").Output()
 	if modules := slices.Compact(slices.Sorted(slices.Values(strings.Fields(string(out))))); err != nil || len(modules) > 12 {
 		t.Errorf("%d modules: %q, %v", len(modules), modules, err)

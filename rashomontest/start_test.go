@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/rashomontest"
 )
 
@@ -21,6 +22,7 @@ type verboseRecorder struct {
 func (r *verboseRecorder) Output() io.Writer { return &r.progress }
 
 func TestClusterThatDoesNotStart(t *testing.T) {
+	testtier.RealTime(t, "waits for a time limit")
 	setFlag(t, "test.v", "true")
 	silent := rashomontest.System{
 		Command: "sleep", Args: func(rashomontest.Node) []string { return []string{"60"} },
@@ -51,6 +53,7 @@ func TestClusterThatDoesNotStart(t *testing.T) {
 
 // The function runs in the trial's process, whose test output the user does not see.
 func TestFailureInTheTrialsProcessIsShown(t *testing.T) {
+	testtier.RealTime(t, "runs processes")
 	r := record(t)
 	rashomontest.Run(r, rashomontest.System{
 		Command: "false", Dial: store.Dial, Nodes: 1, Faults: "kill",

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/reports/internal/comparison"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
@@ -397,6 +398,7 @@ func TestDecodedComparisonIsRefused(t *testing.T) {
 
 // However many systems there are, each is a row, and the page stays bounded.
 func TestManySystems(t *testing.T) {
+	testtier.Full(t, "renders large reports")
 	e := staleRaft()
 	c := compared(slices.Repeat([]Entry{e}, 100)...)
 	var b bytes.Buffer

@@ -28,6 +28,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files in testdata")
@@ -199,6 +200,7 @@ func hostileEntry(text string) Entry {
 var ownScript = regexp.MustCompile(`(?s)<script id="(whole-run|page)-script" type="module">.*?</script>`)
 
 func TestHostileTextStaysText(t *testing.T) {
+	testtier.Full(t, "renders large reports")
 	for _, text := range []string{hostile, strings.Repeat(hostile, 1000), strings.Repeat("é", 100_000)} {
 		e := hostileEntry(text)
 		var b bytes.Buffer
@@ -234,6 +236,7 @@ func TestHostileTextStaysText(t *testing.T) {
 
 // TestPageIsBounded gives everything more than a page may show.
 func TestPageIsBounded(t *testing.T) {
+	testtier.Full(t, "renders large reports")
 	e := hugeEntry(100_000, `k"<&'>`)
 	path := filepath.Join(t.TempDir(), "page.html")
 	writePage(t, path, []Entry{e})

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -48,6 +49,7 @@ func TestMajorityServes(t *testing.T) {
 
 // With one proposer, Paxos recovers once everything is healed, but a majority is not enough.
 func TestSingleProposerMakesNoProgress(t *testing.T) {
+	testtier.Full(t, "simulates a trial")
 	trial := livenessTrial(t, "paxos:proposers=1", "kill:n1")
 	_, result := nodetest.Run(t, trial)
 	nodetest.WantAsClaimed(t, result)

@@ -201,6 +201,7 @@ func (s *memorySet) trial(t *testing.T, faults string, shutDown func(cluster.Env
 func exitAtOnce(cluster.Env) {}
 
 func TestOperations(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	t.Parallel()
 	type operation = func(context.Context, cluster.Cluster, cluster.Node) error
 	for family, define := range map[string]func(operation) harness.Maintenance{

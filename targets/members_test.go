@@ -49,6 +49,7 @@ func TestMembersChange(t *testing.T) {
 
 // Who joins must not found a cluster of its own: two nodes lead one term then.
 func TestBootstrap(t *testing.T) {
+	testtier.Full(t, "simulates a trial")
 	trial := newTrial(t, nemesis.DefaultInterval, sim.World(), "raft:bug=bootstrap", "members:grow", workloads.Register{})
 	trial.Nodes = 1 // which cannot split its first vote, and so leads the same term as a node that founds a cluster
 	_, result := nodetest.Run(t, trial)

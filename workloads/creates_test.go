@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -69,6 +70,7 @@ func (g tombstoneGateway) Delete(ctx context.Context, key string) error {
 }
 
 func TestCreatesRaceAcrossNodes(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	perNode := func(g gateway) harness.Client {
 		g.onlyDeleted = nil
 		return g

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -77,6 +78,7 @@ func (c slowReplies) Write(ctx context.Context, key string, value int64) error {
 }
 
 func TestSharedKnowledgeExposesAStaleFailure(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for trustsCopy, want := range map[bool]checker.Conformance{false: checker.AsClaimed, true: checker.NotAsClaimed} {
 		store := &laggingStore{trustsCopy: trustsCopy, values: map[string]int64{}, copies: map[cluster.Node]map[string]int64{"n1": {}, "n2": {}, "n3": {}}}
 		_, result, err := harness.Run(t.Context(), harness.Trial{

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -73,6 +74,7 @@ func runRegisters(t *testing.T, trial harness.Trial, open func(cluster.Node) har
 }
 
 func TestCompareAndSetOnAMissingKey(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	answer := func(swapped bool, err error) func(context.Context) (bool, error) {
 		return func(context.Context) (bool, error) { return swapped, err }
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
@@ -30,6 +31,7 @@ var acceptedCells = map[string]serviceCell{
 }
 
 func TestStatusAccepted(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	path := filepath.Join(t.TempDir(), "jobs.yaml")
 	if err := os.WriteFile(path, []byte(jobsFile), 0o666); err != nil {
 		t.Fatal(err)

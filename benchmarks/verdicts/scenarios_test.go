@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/feature/scenario"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -180,6 +181,7 @@ var scenarioCells = map[string]struct {
 }
 
 func TestScenarios(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, c := range scenarioCells {
 		t.Run(name, func(t *testing.T) {
 			store := &scripted{rule: c.rule}

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -92,6 +93,7 @@ var serviceCells = map[string]serviceCell{
 }
 
 func TestServices(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, c := range serviceCells {
 		t.Run(name, func(t *testing.T) {
 			result, text := wantVerdict(t, c.trial(t), c.want, c.says)

@@ -168,6 +168,7 @@ func awaitRuns(t *testing.T, dir string, least int) (runs []campaign.Run) {
 }
 
 func TestCampaignAnchors(t *testing.T) {
+	testtier.Full(t, "resolves campaigns")
 	plain, err := asked(t, "target: [{raft: {reads: any, bug: blind-cas}}, {raft: {reads: local, bug: blind-cas}}]\nduration: 1s\nwarmup: 1s\nworld: sim")
 	if err != nil {
 		t.Fatal(err)

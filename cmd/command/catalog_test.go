@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -175,6 +176,7 @@ func TestCatalogKeepsCustomTargetsApart(t *testing.T) {
 // The catalog declares what each world can inject. This test compares that with what the
 // worlds answer, on a machine that has neither Docker nor Kubernetes.
 func TestCatalogMatchesWorlds(t *testing.T) {
+	testtier.RealTime(t, "tries every world")
 	t.Setenv(kubernetes.Image, "")
 	nowhere := t.TempDir()
 	doctor := exec.CommandContext(t.Context(), os.Args[0], "doctor", "--quick", "--json")

@@ -9,9 +9,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/cmd/command"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestCheckDropsNoStoredFigure(t *testing.T) {
+	testtier.Full(t, "checks every released run")
 	for _, result := range releasedResults(t) {
 		t.Run(filepath.Dir(result), func(t *testing.T) { requireKeptFigures(t, copyOf(t, filepath.Dir(result))) })
 	}

@@ -23,6 +23,7 @@ func TestShellQuotesWhatAShellWouldChange(t *testing.T) {
 
 // A real shell splits the command line into the same words.
 func TestShellIsUndoneByAShell(t *testing.T) {
+	testtier.Full(t, "starts many shells")
 	if _, err := exec.LookPath("sh"); err != nil {
 		testtier.Missing(t, "no sh in PATH")
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/cmd/command"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets"
 )
 
@@ -28,6 +29,7 @@ func execute(ctx context.Context, t *testing.T, args ...string) (string, error) 
 }
 
 func TestJSONOutputIsTheDataFile(t *testing.T) {
+	testtier.RealTime(t, "runs the trials of claims")
 	stdout, err := execute(t.Context(), t, "wal-sync", "--json")
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/targets"
 )
@@ -151,6 +152,7 @@ func withoutSnapshots(target *harness.Target) {
 
 // Three quick ones, with trials of the built-in systems alone.
 func TestQuickClaims(t *testing.T) {
+	testtier.RealTime(t, "runs the trials of claims")
 	claims, err := byName([]string{"raft-majority", "raft-cut-off-leader", "raft-compaction"})
 	if err != nil {
 		t.Fatal(err)

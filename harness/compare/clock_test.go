@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/compare"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/targets/lww"
@@ -43,6 +44,7 @@ func smallLWW() harness.Target {
 
 // Only a wrong clock makes this store lose a write to an earlier one.
 func TestClockCaseCountsOnlyIfRequested(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	strict := smallLWW()
 	strict.Claim = history.Claim{Expect: []string{"stale read", "disorder"}, Guarantees: []string{history.Converges}, Forbid: []string{"lost commit"}}
 	strict.Lacks = []history.Kind{history.CompareAndSet}
@@ -62,6 +64,7 @@ func TestClockCaseCountsOnlyIfRequested(t *testing.T) {
 }
 
 func TestSystemsShareTheirSize(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	open, large := lww.Target(), lww.Target()
 	open.Name, open.Defaults.Nodes = "open", 0
 	large.Name, large.Defaults.Nodes = "large", 4
@@ -74,6 +77,7 @@ func TestSystemsShareTheirSize(t *testing.T) {
 }
 
 func TestNamedSystemsShareTheirSize(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	catalog := spec.Catalog{Target: func(name string) (harness.Target, error) {
 		target := lww.Target()
 		target.Name, target.Defaults.Nodes = name, map[string]int{"small": 3}[name]

@@ -15,6 +15,8 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // staleRead is testdata/stale_read.jsonl.
@@ -122,6 +124,7 @@ func TestTornSaysWhere(t *testing.T) {
 }
 
 func TestReadHistoryRefuses(t *testing.T) {
+	testtier.Full(t, "reads oversized files")
 	const header = `{"rashomon":"history","version":2}` + "\n"
 	const invoke = `{"time":5,"process":0,"type":"invoke","op":"read"}` + "\n"
 	const end = `{"time":9,"type":"end"}` + "\n"

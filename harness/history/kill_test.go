@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // recordInto names the directory that a child process records into, until it
@@ -43,6 +45,7 @@ func recordUntilKilled(dir string) {
 // TestKilled kills a recording process with SIGKILL: what it leaves can be read, and is causally
 // closed.
 func TestKilled(t *testing.T) {
+	testtier.RealTime(t, "kills processes")
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 5 {
 		dir := t.TempDir()

@@ -18,6 +18,8 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestRecorder(t *testing.T) {
@@ -249,6 +251,7 @@ func gossip(recorder *Recorder, workers int, pause func(), stop func() bool) {
 // TestEveryPrefixIsCausallyClosed records in real and in virtual time, where
 // nearly all happens at one moment, and cuts the file off after every line.
 func TestEveryPrefixIsCausallyClosed(t *testing.T) {
+	testtier.Full(t, "checks many histories")
 	run := func(t *testing.T) {
 		var disk memory
 		recorder := newRecorder(&disk, &memory{})

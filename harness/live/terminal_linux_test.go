@@ -9,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // openTerminal returns a terminal of 30 columns, and what is behind it.
@@ -74,6 +76,7 @@ func screen(t *testing.T, behind *os.File) (seen []string) {
 
 // In a terminal, what is shown stands below the lines, fits, and is gone in the end.
 func TestTerminal(t *testing.T) {
+	testtier.RealTime(t, "waits for the display to refresh")
 	t.Setenv("TERM", "xterm")
 	terminal, behind := openTerminal(t)
 	display := Terminal(terminal)

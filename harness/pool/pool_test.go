@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // This binary is the one that serves, too.
@@ -149,6 +150,7 @@ func TestADeathIsAnOutcomeAndItsHistoryIsKept(t *testing.T) {
 }
 
 func TestATrialThatDoesNotEndIsGivenUp(t *testing.T) {
+	testtier.RealTime(t, "waits for a time limit")
 	t.Parallel()
 	for limit := time.Second; ; limit *= 2 {
 		out := newPool(t, t.Context(), limit).Try("hang")

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // mayReadClaims are the files and directories that compile, build or display a claim.
@@ -28,6 +29,7 @@ var mayReadClaims = []string{
 }
 
 func TestOnlyThePolicyReadsClaims(t *testing.T) {
+	testtier.Full(t, "reads the module's source")
 	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch base := path.Base(name); {
 		case err != nil:

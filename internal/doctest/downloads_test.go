@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // basicModules are the few that rashomontest, or a test of a package in it, may import.
@@ -44,6 +46,7 @@ var userPackages = []string{
 // A user's go mod tidy downloads what a package imports, and also what the tests of all those
 // packages import. A test that needs more belongs in a directory that nothing imports.
 func TestUsersDownloadLittle(t *testing.T) {
+	testtier.Full(t, "reads the module's source")
 	graph := readImports(t)
 	if _, linked := graph.reach(graph.code["rashomontest"]); len(without(linked, basicModules)) > 0 {
 		t.Errorf("rashomontest imports %q", without(linked, basicModules))

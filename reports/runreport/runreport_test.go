@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // modules lists the third-party modules that provide the dependencies of packages.
@@ -20,6 +22,7 @@ func modules(t *testing.T, packages ...string) []string {
 }
 
 func TestAddsNoRequirement(t *testing.T) {
+	testtier.Full(t, "runs the go command")
 	const limit = 20
 	trial := []string{"./harness", "./harness/cluster/process", "./harness/cluster/sim", "./workloads", "./nemesis"}
 	without, with := modules(t, trial...), modules(t, append(trial, "./reports/runreport")...)

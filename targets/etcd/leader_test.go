@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A slowMember reports that it leads, after a delay.
@@ -34,6 +35,7 @@ func (c addressedCluster) Address(node cluster.Node) string { return c.addresses
 
 // The query waits for a slow leader if its caller has time, and then no longer for a member that hangs.
 func TestSlowLeaderIsFound(t *testing.T) {
+	testtier.RealTime(t, "waits for a slow server")
 	t.Parallel()
 	c := addressedCluster{addresses: map[cluster.Node]string{}}
 	for node, delay := range map[cluster.Node]time.Duration{"n1": time.Hour, "n2": statusBudget * 3 / 2} {

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -88,6 +89,7 @@ func TestDriverCommandsThatTestNothing(t *testing.T) {
 }
 
 func TestExitStatusMeansTheSameInEachWorld(t *testing.T) {
+	testtier.RealTime(t, "runs processes")
 	t.Parallel()
 	requireNamespaces(t)
 	for name, world := range map[string]cluster.World{"process": process.World(), "netns": netns.World()} {

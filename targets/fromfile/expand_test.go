@@ -11,6 +11,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // documentsWith returns, for each place in a value of the type where a string can be written, a
@@ -114,6 +115,7 @@ func hasBraces(v reflect.Value) bool {
 }
 
 func TestTemplatesAreExpandedOrRefusedEverywhere(t *testing.T) {
+	testtier.Full(t, "reads many files")
 	readDocument := func(document any) (*file, error) {
 		content, err := yaml.MarshalWithOptions(document, yaml.JSON())
 		if err != nil {

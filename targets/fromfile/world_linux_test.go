@@ -101,6 +101,7 @@ func requireNamespaces(t *testing.T) {
 }
 
 func TestDefaultWorld(t *testing.T) {
+	testtier.RealTime(t, "runs processes")
 	requireNamespaces(t)
 	for _, test := range []struct {
 		file  string
@@ -130,6 +131,7 @@ func TestDefaultWorld(t *testing.T) {
 
 // The readiness check is a program that follows an advertised address, so it passes only inside the network.
 func TestBypassMovesTrialToNamespaces(t *testing.T) {
+	testtier.RealTime(t, "runs a trial in network namespaces")
 	requireNamespaces(t)
 	const brief = 50 * time.Millisecond
 	for _, test := range []struct{ peers, asked, want string }{
@@ -149,13 +151,10 @@ func TestBypassMovesTrialToNamespaces(t *testing.T) {
 		if test.want != "netns" {
 			continue
 		}
-		t.Run("whole trial", func(t *testing.T) {
-			testtier.RealTime(t, "runs a trial in network namespaces")
-			trial.Dir = t.TempDir()
-			if run, _, err := harness.Run(t.Context(), trial); err != nil || run.Manifest.World != test.want {
-				t.Errorf("%+v: ran in %q: %v", test, run.Manifest.World, err)
-			}
-		})
+		trial.Dir = t.TempDir()
+		if run, _, err := harness.Run(t.Context(), trial); err != nil || run.Manifest.World != test.want {
+			t.Errorf("%+v: ran in %q: %v", test, run.Manifest.World, err)
+		}
 	}
 }
 

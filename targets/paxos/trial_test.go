@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -84,6 +85,7 @@ func (s *standoff) Play(ctx context.Context, stage harness.Stage) error {
 // ForgetPromise loses elements of a set, and nothing is lost without it. In virtual time n3 is
 // always back before the proposers give up.
 func TestStandoff(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	t.Parallel()
 	for bug, want := range map[Bug]checker.Verdict{"": checker.Valid, ForgetPromise: checker.Invalid} {
 		t.Run(string(bug), func(t *testing.T) {

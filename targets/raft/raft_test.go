@@ -355,6 +355,7 @@ func sees(ctx context.Context, c cluster.Cluster, node cluster.Node, want int64)
 // TestHostileBytes sends what is not the protocol, to clients' and peers'
 // doors, and finds the node alive and its state untouched.
 func TestHostileBytes(t *testing.T) {
+	testtier.RealTime(t, "sends traffic in real time")
 	t.Parallel()
 	c := nodetest.Start(t, Target(Options{}), 1)
 	random := rand.New(rand.NewPCG(1, 2))

@@ -15,6 +15,7 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/storage"
 	"pgregory.net/rapid"
 
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/redis"
 )
 
@@ -97,6 +98,7 @@ func generateRequest(prefix string) *rapid.Generator[[]string] {
 // A machine that comes back from a crash, with whatever had reached its disk, and
 // is given a snapshot, of any age, and then the log, is as if nothing had happened.
 func TestCrash(t *testing.T) {
+	testtier.Full(t, "tries many seeds")
 	lost, skipped, restored := 0, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		var log []*hraft.Log

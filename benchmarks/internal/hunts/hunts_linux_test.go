@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // scripted returns a hunt that runs shell commands, and prints its report when it ends or is interrupted.
@@ -19,6 +21,7 @@ func scripted(t *testing.T, commands, report string) Hunt {
 }
 
 func TestFirstSkipsWhatDoesNotFailAHunt(t *testing.T) {
+	testtier.RealTime(t, "runs processes")
 	hunt := scripted(t, `
 		echo 'seed 2: stale read (allowed)' >&2
 		echo 'seed 3: lost commit (only a warning, because ext4 would prevent it)' >&2

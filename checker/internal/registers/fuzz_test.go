@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/simulate"
 	"github.com/rashomon-io/rashomon/checker/internal/zones"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // budget is more than any history here needs.
@@ -233,6 +234,7 @@ func checkClosures(t *testing.T, h *object, r *rand.Rand) {
 
 // Witnesses stay small however often values are written.
 func TestFewValues(t *testing.T) {
+	testtier.Full(t, "checks long histories")
 	for _, w := range []simulate.Workload{
 		{Operations: 30_000, Keys: 1, Concurrency: 5, Distinct: 5},
 		{Operations: 30_000, Keys: 1, Concurrency: 100, Unknown: 5, Distinct: 5},

@@ -209,6 +209,7 @@ func FuzzSessions(f *testing.F) {
 // A long history costs time that is near-linear: every session reads and writes in the
 // order of the values, and the last read goes back.
 func TestLong(t *testing.T) {
+	testtier.Full(t, "checks long histories")
 	const n, sessions = 50_000, 20
 	h := History{Values: n + 1, Order: RealTime}
 	for i := range int64(n) {

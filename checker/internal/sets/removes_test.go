@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 var testBudget = court.Budget{Time: time.Minute, MemoryBytes: 1 << 28}
@@ -75,6 +76,7 @@ func TestRemovesAgreeWithPorcupine(t *testing.T) {
 }
 
 func TestManyConcurrentRemovesAreDecided(t *testing.T) {
+	testtier.Full(t, "checks long histories")
 	random := rand.New(rand.NewPCG(1, 0))
 	run := atomicHistory(random, 1500, 60, func(i int) int64 { return int64(i/3) + random.Int64N(50) })
 	if answer, _ := Decide(t.Context(), run, testBudget); answer.KeysInvalid+answer.KeysUnknown > 0 {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A store is a linearizable register whose clients take their time, and now and
@@ -68,6 +69,7 @@ func (s *store) act(r *Register, now time.Duration, clients int) (*Contradiction
 // What is forgotten is exactly what any further observation of would contradict
 // the rest, as the package comment defines it.
 func TestForgetsWhatIsClosed(t *testing.T) {
+	testtier.Full(t, "checks many histories")
 	forgotten := 0
 	for seed := range uint64(50) {
 		s := &store{random: rand.New(rand.NewPCG(seed, 1))}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A database runs transactions side by side with the isolation of one level, by locks and
@@ -148,6 +149,7 @@ func (d *database) serve(r *rand.Rand) *history.Run {
 // What a database gives is not refuted, whatever its transactions do and become of; and Porcupine
 // agrees on the whole history.
 func TestDatabasesHaveTheirLevel(t *testing.T) {
+	testtier.Full(t, "checks many histories")
 	for _, registers := range []bool{false, true} {
 		for _, level := range []string{history.StrictSerializable, history.StrongSnapshot, history.ReadCommitted, history.ReadUncommitted, ""} {
 			t.Run(fmt.Sprintf("%s registers %t", level, registers), func(t *testing.T) {

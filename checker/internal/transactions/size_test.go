@@ -48,6 +48,7 @@ func TestLongestCycle(t *testing.T) {
 // What a history needs is bound by its text, however long its transactions and lists are: the
 // memory that is allocated, and with it the time.
 func TestWorkIsBoundByTheText(t *testing.T) {
+	testtier.Full(t, "checks long histories")
 	const size = 10_000
 	all := long(size)
 	var appended, first, last, prefixes []string

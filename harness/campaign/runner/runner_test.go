@@ -102,6 +102,7 @@ func TestFailedTrialsAreNotAPass(t *testing.T) {
 }
 
 func TestInterruptedCampaignResumes(t *testing.T) {
+	testtier.RealTime(t, "runs campaigns")
 	options := shortCampaign(t, "lww")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -119,6 +120,7 @@ func TestInterruptedCampaignResumes(t *testing.T) {
 }
 
 func TestShardsMerge(t *testing.T) {
+	testtier.RealTime(t, "runs campaigns")
 	parent, merged := t.TempDir(), MergeOptions{Dir: t.TempDir()}
 	for index, want := range []checker.Conformance{checker.Undecided, checker.AsClaimed} {
 		options := shortCampaign(t, "lww")
@@ -135,6 +137,7 @@ func TestShardsMerge(t *testing.T) {
 
 // A database of release c37197a must be resumed under the same cells, and then merge.
 func TestReleasedCampaignResumesAndMerges(t *testing.T) {
+	testtier.RealTime(t, "runs campaigns")
 	options := Options{
 		ID: "nightly-1", Seeds: 3, Parallel: 2, Dir: t.TempDir(),
 		Targets: []string{"lww", "raft:reads=any"}, Workloads: []string{"register"}, Nemeses: []string{"partition"}, Worlds: []string{"process"},

@@ -82,6 +82,7 @@ func TestWhatCannotBeUndoneIsTold(t *testing.T) {
 
 // Nothing is attached without consent, a prefix, or nodes that run.
 func TestRefused(t *testing.T) {
+	testtier.RealTime(t, "runs processes")
 	c := three(t, t.TempDir())
 	for want, change := range map[string]func(*Cluster){
 		"consent is required": func(c *Cluster) { c.Consent = "" },
@@ -147,6 +148,7 @@ func TestSupports(t *testing.T) {
 
 // A file says all but the consent.
 func TestRead(t *testing.T) {
+	testtier.RealTime(t, "runs processes")
 	path := filepath.Join(t.TempDir(), "staging.json")
 	want := three(t, t.TempDir())
 	write(t, path, want)

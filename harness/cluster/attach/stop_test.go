@@ -30,6 +30,7 @@ func TestStop(t *testing.T) {
 }
 
 func TestStopNeedsItsCommands(t *testing.T) {
+	testtier.RealTime(t, "runs processes")
 	c := three(t, t.TempDir())
 	if _, err := build(t, c).Stop(t.Context(), "n1", time.Minute); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("Stop without a command returned %v", err)

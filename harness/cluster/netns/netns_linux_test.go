@@ -80,6 +80,7 @@ func TestLinkFaults(t *testing.T) {
 }
 
 func TestLifecycle(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	spec, exits := testSpec(t.TempDir(), 1, cluster.SignalFault), make(chan string, 8)
 	spec.Exited = func(node cluster.Node, status string) { exits <- node + ": " + status }
 	f, ctx := build(t, spec), t.Context()
@@ -119,6 +120,7 @@ func TestLifecycle(t *testing.T) {
 }
 
 func TestClockAndDiskFaults(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	faults := []cluster.Fault{cluster.DiskFault}
 	if runtime.GOARCH == "amd64" || runtime.GOARCH == "arm64" {
 		faults = append(faults, cluster.ClockFault)

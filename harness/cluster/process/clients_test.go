@@ -11,10 +11,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // Clients lose a node, in either direction, and find it again; nobody else does.
 func TestLinksOfClients(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	c, _ := build(t, 2, testProgram, cluster.ClientFault)
 	start(t, c)
 	client := func(node cluster.Node, timeout time.Duration) error {

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // open are the files that a node has open, by name.
@@ -158,6 +159,7 @@ func TestPowerLossOfNames(t *testing.T) {
 
 // Each harm has the kernel's own errors, until it is over.
 func TestFailingDisk(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	c, does := withDisks(t)
 	does("done", "write", "f", "old")
 	does("done", "sync", "f")
@@ -192,6 +194,7 @@ func TestFailingDisk(t *testing.T) {
 
 // What a disk forgets at rest stays so.
 func TestForgetfulDisk(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	c, does := withDisks(t)
 	does("done", "mkdir", "f", "directory")
 	does("done", "write", "f", "text")

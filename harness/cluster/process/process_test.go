@@ -89,6 +89,7 @@ func TestNodesThatMeetPastLinks(t *testing.T) {
 
 // The links are measured from inside: one node asks another.
 func TestNodesMeetOverLinks(t *testing.T) {
+	testtier.RealTime(t, "injects faults into processes")
 	c, _ := build(t, 3, testProgram)
 	start(t, c)
 	ask := func(from, to cluster.Node, timeout time.Duration) (string, error) {

@@ -13,10 +13,12 @@ import (
 	"golang.org/x/net/nettest"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // Connections do what every net.Conn does, here in real time.
 func TestConn(t *testing.T) {
+	testtier.RealTime(t, "sends traffic in real time")
 	t.Parallel()
 	nettest.TestConn(t, func() (near, far net.Conn, stop func(), err error) {
 		near, far = connect("here", "there", &link{}, &link{})

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestMemoryAgreesWithSlice(t *testing.T) {
+	testtier.Full(t, "tries many seeds")
 	random, m, want := rand.New(rand.NewPCG(1, 2)), new(memory), []byte{}
 	resize := func(size int) { want = append(want, make([]byte, max(size-len(want), 0))...)[:size] }
 	offset := func() int { return max(0, random.IntN(7)*chunkSize/2+random.IntN(3)-1) }

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/testdata/forwarder/tally"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -203,6 +204,7 @@ func checkForwarder(t *testing.T, pkg string, memory time.Duration, text string)
 }
 
 func TestHoldsExposeARepeatedRequest(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	const memory = 500 * time.Millisecond
 	checkForwarder(t, "", memory, "latency:all:stall:writes=4:for=1500ms")
 	checkForwarder(t, "", 0, "loss:all:cut:writes=4")

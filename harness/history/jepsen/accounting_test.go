@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // done writes an invocation and its :ok. The process and extra fields are EDN.
@@ -153,6 +154,7 @@ func TestFinalReads(t *testing.T) {
 }
 
 func TestLargeHistories(t *testing.T) {
+	testtier.Full(t, "reads long histories")
 	var b strings.Builder
 	for i := range 17_000 {
 		tuple := fmt.Sprintf("[%d %d]", i%50, i)

@@ -18,6 +18,7 @@ import (
 // Porcupine's module carries the histories that it is tested with, and its
 // tests say which of them are linearizable.
 func TestPorcupinesVerdicts(t *testing.T) {
+	testtier.Full(t, "checks many histories")
 	dir, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output()
 	if err != nil {
 		testtier.Missing(t, "go list: ", err)

@@ -15,11 +15,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
 func TestDefaultFaultsReachEveryRole(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for seed := range uint64(5) {
 		trial := newTrial(t, "", "partition,kill")
 		trial.Seed = seed + 1
@@ -37,6 +39,7 @@ func TestDefaultFaultsReachEveryRole(t *testing.T) {
 }
 
 func TestDependencyIsHarmedOnlyIfNamed(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	harmed := func(faults string) bool {
 		trial := newTrial(t, "", faults)
 		trial.Target.Claim.Allow = xslices.Map(anomaly.All, func(name anomaly.Name) string { return string(name) })

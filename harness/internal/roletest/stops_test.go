@@ -6,9 +6,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestDependencyThatIsSlowToStop(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	run(t, newTrial(t, "lingers patient", "stop:role=db"), checker.AsClaimed)
 	run(t, newTrial(t, "lingers patient", "kill:role=db"), checker.NotAsClaimed)
 	_, result := run(t, newTrial(t, "lingers", "stop:role=db"), checker.Undecided)
@@ -18,6 +20,7 @@ func TestDependencyThatIsSlowToStop(t *testing.T) {
 }
 
 func TestAssertionsAroundAForcedStop(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for _, test := range []struct {
 		service service
 		faults  string

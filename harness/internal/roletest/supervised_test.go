@@ -131,6 +131,7 @@ func addWorker(trial *harness.Trial, work func(context.Context, cluster.Env) err
 
 // A worker gets no requests, so only its exits show that it has not recovered.
 func TestLoopingWorkerHasNotRecovered(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for loops, want := range map[bool]checker.Conformance{true: checker.NotAsClaimed, false: checker.AsClaimed} {
 		trial := newTrial(t, "", "stop:role=db")
 		var broken atomic.Bool

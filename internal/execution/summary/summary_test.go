@@ -77,6 +77,7 @@ func randomSummary(r *rand.Rand) Summary {
 }
 
 func TestAnySummaryKeepsItsVerdictAndRows(t *testing.T) {
+	testtier.Full(t, "tries many seeds")
 	squeezed := func(text string) string { return strings.Join(strings.Fields(text), "") }
 	seeds := uint64(30)
 	if testtier.NightlyEnabled() {

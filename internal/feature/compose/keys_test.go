@@ -12,6 +12,8 @@ import (
 	"testing/fstest"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // composeKeys calls visit for each listed key below a type of compose-go, and for each field that no
@@ -116,6 +118,7 @@ func TestEveryComposeKeyIsAppliedNotedOrRejected(t *testing.T) {
 // Each example has keys of the service db, then a line break and any top-level keys. The part «A|B»
 // makes two files of it, which must give different clusters, notes or errors.
 func TestAppliedComposeKeysMatter(t *testing.T) {
+	testtier.Full(t, "converts many files")
 	const (
 		static   = "networks: {x: {ipv4_address: 10.1.0.2}}\nnetworks: {x: {ipam: {config: [{subnet: 10.1.0.0/"
 		twoParts = "volumes: ['aa:/a', 'bb:/b']\nvolumes: {aa: {name: one}, bb: "

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func explainWith(t *testing.T, limit time.Duration, cost func(kind string) time.Duration) (e history.Explanation, done map[string]int, took time.Duration) {
@@ -19,6 +20,7 @@ func explainWith(t *testing.T, limit time.Duration, cost func(kind string) time.
 }
 
 func TestExplainKeepsItsLimitAndRunsContinuations(t *testing.T) {
+	testtier.Full(t, "plays many replays")
 	const limit = 4 * time.Minute
 	for name, c := range map[string]struct {
 		cost  func(string) time.Duration

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 const (
@@ -105,6 +106,7 @@ func TestSearchFindsAJumpAtTheViolation(t *testing.T) {
 }
 
 func TestSearchAdmitsThatThereIsNoJump(t *testing.T) {
+	testtier.Full(t, "plays many replays")
 	for probability, want := range map[float64]string{1: "all ", 0.3: "does not jump", 0: "does not jump"} {
 		if e, _ := searchWith(1, func(continuation) float64 { return probability }); !strings.Contains(e.Unclear, want) || e.To != 0 {
 			t.Errorf("probability %v: got %+v", probability, e)

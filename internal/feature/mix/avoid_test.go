@@ -9,10 +9,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
 func TestMostSeedsAvoidKnownFindings(t *testing.T) {
+	testtier.Full(t, "plans many seeds")
 	const seeds = 96
 	outage := regexp.MustCompile(`kill|powerloss|stop|pause|partition`)
 	for _, faults := range []string{"", "kill,partition", "kill:one,overlap"} {

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestUnmodifiedServersGetDiskErrors(t *testing.T) {
+	testtier.Full(t, "plans many seeds")
 	c := raftConfig()
 	c.Trial.Target.Program = func(cluster.Place) cluster.Program {
 		return cluster.Program{Main: func(cluster.Place) error { return nil }}

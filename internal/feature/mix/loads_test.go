@@ -7,9 +7,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestNumberOfClientsVaries(t *testing.T) {
+	testtier.Full(t, "plans many seeds")
 	c := packageConfig()
 	c.Fixed.Nodes = 3
 	const few, many = "--concurrency 3 ", "--concurrency 36 "
@@ -58,6 +60,7 @@ func TestStretch(t *testing.T) {
 }
 
 func TestOnlyUnmodifiedServersAreStretched(t *testing.T) {
+	testtier.Full(t, "plans many seeds")
 	stretched := []string{"--duration 16s", "--duration 48s", "--timeout 6s"}
 	wantDrawn(t, withPatterns(drawAll(t, raftConfig(), 500, 1, nil)), nil, stretched)
 	c := packageConfig()

@@ -156,6 +156,7 @@ func (killingWorld) Supports(_ context.Context, fault cluster.Fault) error {
 }
 
 func TestConstraints(t *testing.T) {
+	testtier.Full(t, "plans many seeds")
 	for name, test := range map[string]struct {
 		edit            func(*Config)
 		present, absent []string
@@ -184,6 +185,7 @@ func TestConstraints(t *testing.T) {
 }
 
 func TestLearningIsIndependentOfParallelism(t *testing.T) {
+	testtier.Full(t, "plans many seeds")
 	var dirs []string
 	for _, line := range []string{"voted for n1", "snapshot 7 saved", "truncated at 9"} {
 		dir := t.TempDir()

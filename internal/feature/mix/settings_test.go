@@ -7,9 +7,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestSomeSeedsLowerAllSettings(t *testing.T) {
+	testtier.Full(t, "plans many seeds")
 	c, lowest := packageConfig(), map[string]string{}
 	c.Trial.Target.Settings = nil
 	for _, name := range []string{"a", "b", "c", "d", "e"} {

@@ -77,6 +77,7 @@ func TestSeedsAimAtVisitedSites(t *testing.T) {
 }
 
 func TestSeedsAimAtTheSitesOfAFailedTrialWithOtherFaults(t *testing.T) {
+	testtier.Full(t, "plans many seeds")
 	usual, failed := runWithVisits(t, "example.com/store/wal/wal.go"), runWithVisits(t, "example.com/store/snap/snap.go")
 	result, err := json.Marshal(checker.Result{AsClaimed: checker.NotAsClaimed})
 	if err := errors.Join(err, os.WriteFile(filepath.Join(failed, history.ResultFile), result, 0o600)); err != nil {
@@ -92,6 +93,7 @@ func TestSeedsAimAtTheSitesOfAFailedTrialWithOtherFaults(t *testing.T) {
 }
 
 func TestOldClusters(t *testing.T) {
+	testtier.Full(t, "plans many seeds")
 	c := packageConfig()
 	c.Ages = func(_ spec.Trial, writes int) ([]aging.Start, error) {
 		if writes == 0 {

@@ -9,9 +9,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestValueSizes(t *testing.T) {
+	testtier.Full(t, "plans many seeds")
 	const small, medium, large = "--value-size 1024", "--value-size 8192", "--value-size 32768"
 	passed, failed := checker.Result{AsClaimed: checker.AsClaimed}, checker.Result{AsClaimed: checker.NotAsClaimed}
 	for name, test := range map[string]struct {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/fakego"
 )
 
@@ -38,6 +39,7 @@ func TestUnknownReleaseIsRefused(t *testing.T) {
 }
 
 func TestInstalledReleaseTakesItsPlace(t *testing.T) {
+	testtier.Full(t, "runs the go command")
 	want, err := toolchainFor(t.Context(), ".")
 	must(t, err)
 	genuine := filepath.Join(want.GOROOT, "bin")

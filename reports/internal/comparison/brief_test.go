@@ -10,9 +10,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 func TestBriefTextAndPageShowWitnesses(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	s := scripts["split brain"]
 	s.failure = refuses
 	entry, _ := s.try(t)
@@ -110,6 +112,7 @@ func TestBriefTableUsesTheWidthOfTheTerminal(t *testing.T) {
 }
 
 func TestABrokenGuaranteeDoesNotReplaceTheWitnessOfACase(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	entry, _ := scripts["split brain"].try(t)
 	want := compare(entry).lostWrites("")
 	other := anomaly.Violation{Anomaly: anomaly.LostCommit, Sentence: "A write of another case vanished."}

@@ -117,6 +117,7 @@ func (s script) checkFigures(t *testing.T) {
 }
 
 func TestOverloadIsNotTheSystemsOutage(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for name, s := range map[string]script{"a stall of the machine": {stalls: 2 * time.Second}, "too many requests": {clogs: 2 * time.Second}} {
 		t.Run(name, func(t *testing.T) {
 			s.readsUntil, s.writesUntil, s.noFailover = forever, forever, true // It always serves.

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -251,6 +252,7 @@ type end struct {
 func (e end) Read(p []byte) (int, error) { return e.Reader.Read(p) }
 
 func TestReceive(t *testing.T) {
+	testtier.Full(t, "reads lines of the maximum length")
 	long := strings.Repeat("x", MaxBytes)
 	for name, test := range map[string]struct {
 		text string

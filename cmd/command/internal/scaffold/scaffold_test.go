@@ -13,6 +13,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // tree creates a temporary directory with the files, and returns its real path.
@@ -82,6 +83,7 @@ func TestWorkflowIsAtTheRepositoryRoot(t *testing.T) {
 }
 
 func TestFailureChangesNothing(t *testing.T) {
+	testtier.Full(t, "inspects several modules")
 	for want, test := range map[string]struct {
 		files   map[string]string
 		options Options

@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
 func TestProposesTheModulesServer(t *testing.T) {
+	testtier.Full(t, "inspects several modules")
 	const program, networked = "package main", `package main; import _ "net/http"`
 	const listener = `; func f() { net.Listen("tcp", "") }`
 	const loader = networked + `; var c, n = flag.Int("concurrency", 1, ""), flag.Int("requests", 1, "")`

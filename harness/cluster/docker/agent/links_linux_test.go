@@ -76,6 +76,7 @@ func TestCutIsDirected(t *testing.T) {
 }
 
 func TestSilentCutSparesConnections(t *testing.T) {
+	testtier.RealTime(t, "sends traffic in real time")
 	w := newWorld(t, cluster.CutFault)
 	node, peer := w.tcp(t)
 	w.set(t, cluster.Condition{Cut: cluster.Silent})
@@ -252,6 +253,7 @@ func TestRate(t *testing.T) {
 
 // TCP mends everything but what has a right checksum.
 func TestAllAtOnce(t *testing.T) {
+	testtier.RealTime(t, "sends traffic in real time")
 	w := newWorld(t, cluster.DelayFault, cluster.LossFault, cluster.RateFault)
 	node, peer := w.tcp(t)
 	w.set(t, cluster.Condition{
@@ -280,6 +282,7 @@ func TestAllAtOnce(t *testing.T) {
 }
 
 func TestHeldPackets(t *testing.T) {
+	testtier.RealTime(t, "sends traffic in real time")
 	for _, test := range []struct {
 		name    string
 		next    cluster.Condition
@@ -326,6 +329,7 @@ func TestHeldPackets(t *testing.T) {
 }
 
 func TestQueuesOfOthers(t *testing.T) {
+	testtier.RealTime(t, "sends traffic in real time")
 	w := newWorld(t, cluster.DelayFault)
 	for number := range uint16(10) {
 		var taken *queue
@@ -344,6 +348,7 @@ func TestQueuesOfOthers(t *testing.T) {
 
 // Without a fault of their own, the links of other peers are healthy.
 func TestPeersAreApart(t *testing.T) {
+	testtier.RealTime(t, "sends traffic in real time")
 	w := newWorld(t, cluster.CutFault, cluster.DelayFault)
 	for i, c := range []cluster.Condition{{Cut: cluster.Silent}, {Delay: 100 * time.Millisecond}} {
 		request := Request{Links: &LinksRequest{Peers: peerAddrs[i : i+1], Condition: c}}

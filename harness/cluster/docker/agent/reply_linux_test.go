@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
@@ -71,6 +72,7 @@ func wantReset(t *testing.T, caller net.Conn) {
 
 // On a busy machine, the server sends its reply again before the agent has seen the first copy.
 func TestRetransmissionDoesNotOvertakeTheReset(t *testing.T) {
+	testtier.RealTime(t, "sends traffic in real time")
 	const twoRetransmissions = 700 * time.Millisecond
 	w := newWorld(t, cluster.DelayFault)
 	caller, server := w.call(t)
@@ -97,6 +99,7 @@ func TestLinkDoesNotLoseTheReset(t *testing.T) {
 }
 
 func TestRecentReplies(t *testing.T) {
+	testtier.RealTime(t, "sends traffic in real time")
 	w := newWorld(t, cluster.DelayFault)
 	hasRecent := func(ports map[netip.Addr]uint16) bool {
 		return w.askHold(t, replyRequest{Peers: peerAddrs, Ports: ports, Recent: true}) != nil

@@ -19,6 +19,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // blink is how long a test watches that nothing happens.
@@ -419,6 +420,7 @@ func TestLiftedRateLetsGo(t *testing.T) {
 }
 
 func TestHeldBytesAreBounded(t *testing.T) {
+	testtier.RealTime(t, "sends traffic in real time")
 	const much = 256 << 20
 	f := newFixture(t)
 	client, _ := f.pair(t)

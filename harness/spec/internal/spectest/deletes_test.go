@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/raft"
 )
 
@@ -78,6 +79,7 @@ func runInMemory(t *testing.T, client *memoryClient, described spec.Trial, guara
 }
 
 func TestIdleDeletesAreFoundOrListed(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	for _, c := range []struct {
 		workload          string
 		percent           int

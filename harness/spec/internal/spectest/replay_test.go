@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/targets/paxos"
 	"github.com/rashomon-io/rashomon/targets/raft"
@@ -64,6 +65,7 @@ func replayIn(t *testing.T, repeats bool, described spec.Trial) (*history.Run, c
 }
 
 func TestReplay(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	first, result := replayIn(t, true, spec.Trial{
 		Target: "paxos", Nemesis: "latency,overlap", Interval: 300 * time.Millisecond, Nodes: 3, Rate: 100, Seed: 5,
 		Warmup: 200 * time.Millisecond, Duration: time.Second, Recovery: 500 * time.Millisecond,

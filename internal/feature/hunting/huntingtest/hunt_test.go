@@ -52,6 +52,7 @@ func TestRunStopsAtAPlantedBug(t *testing.T) {
 }
 
 func TestRunPassesACorrectSystem(t *testing.T) {
+	testtier.Full(t, "simulates trials")
 	result, err := hunting.Run(t.Context(), small("paxos"), hunting.Options{Catalog: catalog, Dir: t.TempDir(), Seeds: 2})
 	if err != nil || result.Conformance() != checker.AsClaimed || result.Trials != 2 {
 		t.Errorf("%v\n%s", err, result.Summary())

@@ -158,6 +158,7 @@ func TestSlowSyncCoversOnlyWhatPrecededIt(t *testing.T) {
 }
 
 func TestPOSIXRuleNeedsTheDirectorySync(t *testing.T) {
+	testtier.Full(t, "makes many calls through FUSE")
 	for script, canLose := range map[string]bool{"rename fsync": true, "rename fsync dirsync": false} {
 		var lost int64
 		for seed := range uint64(6) {

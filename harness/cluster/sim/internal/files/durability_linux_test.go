@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // outcomes returns the distinct results of a scenario over 40 seeds, sorted.
@@ -121,6 +122,7 @@ func TestDroppedPagesCanBeEvicted(t *testing.T) {
 }
 
 func TestFullDisk(t *testing.T) {
+	testtier.Full(t, "fills disks")
 	const keepSize, punch = unix.FALLOC_FL_KEEP_SIZE, unix.FALLOC_FL_KEEP_SIZE | unix.FALLOC_FL_PUNCH_HOLE
 	const noSpace = "0 no space left on device"
 	for name, test := range map[string]struct {

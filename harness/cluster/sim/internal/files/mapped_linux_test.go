@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 const readWrite = unix.PROT_READ | unix.PROT_WRITE
@@ -160,6 +161,7 @@ func TestMappedStoresAreCopiedAndCorrupted(t *testing.T) {
 
 // The model has two copies of the file: what the process sees, and what is durable.
 func TestMappedFileAgainstModel(t *testing.T) {
+	testtier.Full(t, "tries many seeds")
 	for seed := range uint64(100) {
 		p, random, limit := newProcess(t, seed), rand.New(rand.NewPCG(seed, 0)), 6*pageSize
 		fd, address := p.mapFile("db", limit, readWrite)
