@@ -32,6 +32,15 @@ func goTest(t *testing.T, server, test string, flags ...string) string {
 	return string(text)
 }
 
+// innerRuns gives the inner tests a working directory of their own, and returns where they keep runs. In the
+// package's directory, they would meet the runs of other processes that test this package.
+func innerRuns(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	t.Setenv("INNER_DIR", dir)
+	return filepath.Join(dir, "rashomon-runs")
+}
+
 func innerServer(t *testing.T, script string) string {
 	t.Helper()
 	server := filepath.Join(t.TempDir(), "server")
@@ -65,9 +74,7 @@ func TestAPassIsNotCached(t *testing.T) {
 func TestRunDirectoryOfAFailedTest(t *testing.T) {
 	testtier.Full(t, "runs go test")
 	server := innerServer(t, "exec sleep 60")
-	runs := filepath.Join("testdata", "inner", "rashomon-runs")
-	os.RemoveAll(runs) // of a test that was killed
-	t.Cleanup(func() { os.RemoveAll(runs) })
+	runs := innerRuns(t)
 	pass := goTest(t, server, "TestPasses", "-count=1", "-v")
 	if !strings.Contains(pass, "run directory  removed; use go test -artifacts to keep it\n") {
 		t.Errorf("a pass says\n%s", pass)
@@ -88,8 +95,7 @@ func TestRunDirectoryOfAFailedTest(t *testing.T) {
 // A trial that did not begin leaves a run directory if a node has said something.
 func TestRunDirectoryOfATrialThatDidNotBegin(t *testing.T) {
 	testtier.Full(t, "runs go test")
-	runs := filepath.Join("testdata", "inner", "rashomon-runs")
-	t.Cleanup(func() { os.RemoveAll(runs) })
+	runs := innerRuns(t)
 	for script, kept := range map[string]bool{"exit 2": false, "echo unknown flag >&2; exit 2": true} {
 		text := goTest(t, innerServer(t, script), "TestNeverServes")
 		if !strings.Contains(text, "exited before the cluster was ready: exit status 2: ") {

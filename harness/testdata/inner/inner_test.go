@@ -4,6 +4,7 @@ package inner
 import (
 	"context"
 	"errors"
+	"log"
 	"os"
 	"sync"
 	"testing"
@@ -63,6 +64,15 @@ func trial(forgets bool) harness.Trial {
 		Workload: workloads.Register{}, Nodes: 2, Rate: 1000,
 		Quiet: 200 * time.Millisecond, Duration: 200 * time.Millisecond, Recovery: 100 * time.Millisecond,
 	}
+}
+
+func TestMain(m *testing.M) {
+	if dir := os.Getenv("INNER_DIR"); dir != "" {
+		if err := os.Chdir(dir); err != nil {
+			log.Fatal(err)
+		}
+	}
+	m.Run()
 }
 
 func TestPasses(t *testing.T) { harness.Check(t, trial(false)) }
