@@ -2,6 +2,7 @@ package hunts
 
 import (
 	"os"
+	"os/signal"
 	"path/filepath"
 	"testing"
 	"time"
@@ -12,6 +13,11 @@ import (
 // scripted returns a hunt that runs shell commands, and prints its report when it ends or is interrupted.
 func scripted(t *testing.T, commands, report string) Hunt {
 	t.Helper()
+	// A background job ignores interrupts, and a shell that inherits this cannot trap them. While this process
+	// handles the signal, its children start with the default action instead.
+	handled := make(chan os.Signal, 1)
+	signal.Notify(handled, os.Interrupt)
+	t.Cleanup(func() { signal.Stop(handled) })
 	binary := filepath.Join(t.TempDir(), "rashomon")
 	script := "#!/bin/sh\nreport() { echo '" + report + "'; exit; }\ntrap report INT\n" + commands + "\nreport\n"
 	if err := os.WriteFile(binary, []byte(script), 0o700); err != nil {
