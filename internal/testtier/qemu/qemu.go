@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
@@ -108,6 +109,20 @@ type Command struct {
 type Machine struct {
 	Kernel string // a name in .ci/arm64-kernels
 	CPU    string // the value of QEMU's -cpu
+}
+
+// TimeoutFlag returns the -test.timeout flag for a test binary in the guest. The speed of emulation depends on the
+// host and on its load, so the guest has no limit of its own. It gets most of the time that t has left, and the
+// remainder lets it print its goroutines before t times out.
+func TimeoutFlag(t *testing.T) string {
+	t.Helper()
+	deadline, ok := t.Deadline()
+	if !ok {
+		return "-test.timeout=0"
+	}
+	const guestShare = 0.9
+	timeout := time.Duration(guestShare * float64(time.Until(deadline)))
+	return "-test.timeout=" + timeout.String()
 }
 
 // Test boots the machine and runs the command. It fails t if a test fails or is skipped, or if one of

@@ -61,7 +61,7 @@ func TestSimulationOnARM64(t *testing.T) {
 	addPrograms(t, root, sim)
 	command := qemu.Command{
 		Dir:  sim,
-		Args: []string{"/test", "-test.v", "-test.run=^TestProgram", "-test.timeout=20m"},
+		Args: []string{"/test", "-test.v", "-test.run=^TestProgram", qemu.TimeoutFlag(t)},
 		Env:  slices.Concat(runenv.Deterministic, Environment(), []string{"XDG_CACHE_HOME=" + filepath.Dir(cache), testtier.NightlyVariable + "=1"}),
 	}
 	qemu.Machine{Kernel: "linux-6.1", CPU: "neoverse-n1"}.Test(t, root, command, "TestProgramTrials")

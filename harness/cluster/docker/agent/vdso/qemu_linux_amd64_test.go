@@ -8,6 +8,7 @@ import (
 )
 
 // guestScript makes the test binary the emulator of amd64 programs, with Rosetta's flags, and runs the tests.
+// Its argument is their timeout flag.
 const guestScript = `
 busybox --install -s /bin
 ip link set lo up
@@ -15,8 +16,8 @@ mount -t cgroup2 none /sys/fs/cgroup
 insmod /binfmt_misc.ko
 mount -t binfmt_misc none /proc/sys/fs/binfmt_misc
 echo ':amd64:M:18:\x3e\x00::/vdso.test:OCF' >/proc/sys/fs/binfmt_misc/register
-/vdso.test -test.v -test.timeout=5m -test.skip='TestRedis|TestJava'
-/process.test -test.v -test.timeout=5m -test.run='Clock|Unpatchable'
+/vdso.test -test.v "$1" -test.skip='TestRedis|TestJava'
+/process.test -test.v "$1" -test.run='Clock|Unpatchable'
 `
 
 // The tests of this package, and those of the process world's clocks, pass on an arm64 processor with
@@ -31,13 +32,13 @@ func TestClocksOnARM64(t *testing.T) {
 	for _, name := range []string{"reader", "guarded"} {
 		root.Build(t, "/bin/"+name, []string{qemu.Compiler, "-O2", "-mbranch-protection=standard"}, "testdata/"+name+".c")
 	}
-	command := qemu.Command{
-		Dir:  "/tmp",
-		Args: []string{"/bin/busybox", "sh", "-ec", guestScript},
-		Env:  []string{"PATH=/bin", guestVariable + "=1", testtier.Variable + "=1"},
-	}
 	for _, kernel := range []string{"linux-6.1", "linux-6.12", "linux-6.12-16k"} {
 		t.Run(kernel, func(t *testing.T) {
+			command := qemu.Command{
+				Dir:  "/tmp",
+				Args: []string{"/bin/busybox", "sh", "-ec", guestScript, "sh", qemu.TimeoutFlag(t)},
+				Env:  []string{"PATH=/bin", guestVariable + "=1", testtier.Variable + "=1"},
+			}
 			machine := qemu.Machine{Kernel: kernel, CPU: "max,pauth-impdef=on,sve=off"} // The options only save time.
 			machine.Test(t, root, command, "TestJump", "TestC", "TestLandingPads", "TestClockFollowsOneNode")
 		})
