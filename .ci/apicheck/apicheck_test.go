@@ -12,7 +12,7 @@ import (
 const released = `
 -- go.mod --
 module example.com/m
-go 1.26.0
+go 1.27.0
 -- a/a.go --
 package a
 

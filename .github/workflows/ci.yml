@@ -18,7 +18,7 @@ jobs:
           fetch-depth: 0 # .ci/lint compares with a release
       - uses: actions/setup-go@v7
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       # mmdebstrap builds Debian images, and Ubuntu lacks the keys to verify their packages.
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq debian-archive-keyring
@@ -35,7 +35,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       - run: go build ./...
       - run: go vet ./...

@@ -16,7 +16,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       # mmdebstrap builds Debian images, and Ubuntu lacks the keys to verify their packages.
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq debian-archive-keyring

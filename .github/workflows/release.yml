@@ -15,7 +15,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       - run: go run ./internal/release -version "$GITHUB_REF_NAME" -out "$RUNNER_TEMP/dist"
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes "$RUNNER_TEMP"/dist/*

@@ -92,7 +92,7 @@ var declaration = regexp.MustCompile(`(?m)^func (?:\([^)]*\) )?(\w+)`)
 func instrument(t testing.TB, store, dir string) (functions int) {
 	t.Helper()
 	target, bugs := bugsOf(t, store)
-	files := map[string]string{"go.mod": "module store\n\ngo 1.26\n", "probe.go": probeSource}
+	files := map[string]string{"go.mod": "module store\n\ngo 1.27\n", "probe.go": probeSource}
 	if store == "apstore" {
 		files["probe.go"] += tombstonesSource
 	}

@@ -19,7 +19,7 @@ import (
 
 // doctorFiles are a store for one client, and its target file.
 var doctorFiles = map[string]string{
-	"go.mod":     "module store\n\ngo 1.26.0\n",
+	"go.mod":     "module store\n\ngo 1.27.0\n",
 	"store.yaml": `{name: store, go: ., args: ["{{.Listen}}", "{{.Data}}"], client: {read: {http: "GET /{{.Key}}"}, write: {http: "PUT /{{.Key}}", body: "{{.Value}}"}}}`,
 	"main.go": `package main
 import ("io"; "net/http"; "os")

@@ -61,7 +61,7 @@ func TestRecorder(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantText := `{"time_ns":1000000,"type":"phase","phase":"quiet"}
-{"time_ns":8000000000,"type":"inject","fault":1,"links":["n1>n2"],"reason":"\ufffd` + strings.Repeat("ü", 149) + `"}
+{"time_ns":8000000000,"type":"inject","fault":1,"links":["n1>n2"],"reason":"` + "\ufffd" + strings.Repeat("ü", 149) + `"}
 `
 	if diff := gocmp.Diff(wantText, string(text)); diff != "" {
 		t.Error(diff)

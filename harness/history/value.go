@@ -48,8 +48,7 @@ func JSON(v any) Value {
 		return Value{other: &text}
 	}
 	text, err := json.Marshal(v)
-	unslashed := bytes.ReplaceAll(text, []byte(`\\`), nil)
-	if err == nil && bytes.Contains(unslashed, []byte(`\ufffd`)) { // which it writes for nothing else
+	if err == nil && replacedInvalidUTF8(v, text) {
 		err = errors.New("a string is not UTF-8; use []byte instead")
 	}
 	var value Value

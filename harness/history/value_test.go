@@ -116,6 +116,7 @@ func TestNotJSON(t *testing.T) {
 		{math.NaN(), "history.JSON of a float64: "},
 		{"\xff", "history.JSON of a string: a string is not UTF-8; use []byte instead"},
 		{map[string]string{"\xff": "a"}, "a string is not UTF-8"},
+		{[]struct{ Valid, Invalid string }{{"\ufffd", "a\xc3"}}, "a string is not UTF-8"},
 		{deep, "is nested deeper than 64 levels"},
 	} {
 		func() {

@@ -194,18 +194,18 @@ func TestABinaryThatIsNotThereIsTold(t *testing.T) {
 }
 
 func TestWhoPanicked(t *testing.T) {
-	const trace = "\n\ngoroutine 7 [running, synctest bubble 1%s]:\nmain.main()\n\t/main.go:1\n%s\n\ngoroutine 8 [select labels:{\"node\": \"n1\"}]:\n"
+	const trace = "\n\ngoroutine 7 [running, synctest bubble 1]%s:\nmain.main()\n\t/main.go:1\n%s\n\ngoroutine 8 [select] {node: n1}:\n"
 	for _, c := range []struct {
 		words, labels, creator string
 		ofNode                 bool
 	}{
-		{"panic: no log", ` labels:{"node": "n1"}`, "", true},
-		{"fatal error: concurrent map writes", ` labels:{"node": "n1"}`, "", true},
+		{"panic: no log", " {node: n1}", "", true},
+		{"fatal error: concurrent map writes", " {node: n1}", "", true},
 		{"panic: no log", "", "created by time.goFunc in goroutine 1", true},
 		{"panic: no log", "", "created by harness.Run in goroutine 1", false},
-		{"runtime: goroutine stack exceeds 1000000000-byte limit\nfatal error: stack overflow", ` labels:{"node": "n1"}`, "", true},
-		{"fatal error: out of memory", ` labels:{"node": "n1"}`, "", false},
-		{"SIGQUIT: quit", ` labels:{"node": "n1"}`, "", false},
+		{"runtime: goroutine stack exceeds 1000000000-byte limit\nfatal error: stack overflow", " {node: n1}", "", true},
+		{"fatal error: out of memory", " {node: n1}", "", false},
+		{"SIGQUIT: quit", " {node: n1}", "", false},
 	} {
 		if got := nodePanicked(c.words + fmt.Sprintf(trace, c.labels, c.creator)); got != c.ofNode {
 			t.Errorf("%+v: %t", c, got)

@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
+	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/execution/testlog"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
@@ -48,9 +49,9 @@ func (d *Death) Error() string {
 var (
 	panicked = regexp.MustCompile("(?m)^(panic|fatal error): ")
 	noMemory = regexp.MustCompile("out of memory|cannot allocate memory")
-	// ofNode is in the stack of a node's goroutine. Who is begun by a timer, or by the end of a
-	// context, has no label; hardly any of these are the harness's.
-	ofNode = regexp.MustCompile(`"` + cluster.NodeLabel + `": |\ncreated by (time|context)\.`)
+	// callback is in the stack of a goroutine that a timer or the end of a context has started. Such
+	// a goroutine has no label, and hardly any of them are the harness's.
+	callback = regexp.MustCompile(`\ncreated by (time|context)\.`)
 )
 
 // nodePanicked returns whether the goroutine that panicked, whose stack comes first, was a
@@ -58,7 +59,9 @@ var (
 func nodePanicked(said string) bool {
 	why, stack, _ := strings.Cut(said, "\ngoroutine ")
 	stack, _, _ = strings.Cut(stack, "\n\n")
-	return panicked.MatchString(why) && !noMemory.MatchString(why) && ofNode.MatchString(stack)
+	_, labelled := stacks.Label(stack, cluster.NodeLabel)
+	ofNode := labelled || callback.MatchString(stack)
+	return panicked.MatchString(why) && !noMemory.MatchString(why) && ofNode
 }
 
 // A process waits for its order, carries it out, and ends.

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestRecentVersionsListTheRequirements(t *testing.T) {
+func TestRecentVersionsDifferFromTheRequirements(t *testing.T) {
 	const list = ".ci/recent-versions"
 	text, err := os.ReadFile(filepath.Join(root, list))
 	if err != nil {
@@ -19,12 +19,12 @@ func TestRecentVersionsListTheRequirements(t *testing.T) {
 			continue
 		}
 		required, version, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if unlisted[required] == "" || !strings.HasPrefix(version, "v") {
-			t.Errorf("%s has %q; want one line for each direct requirement of go.mod, with a version", list, line)
+		switch {
+		case unlisted[required] == "" || !strings.HasPrefix(version, "v"):
+			t.Errorf("%s has %q; want a direct requirement of go.mod, once and with a version", list, line)
+		case unlisted[required] == version:
+			t.Errorf("go.mod already requires %s %s; remove it from %s", required, version, list)
 		}
 		delete(unlisted, required)
-	}
-	for required := range unlisted {
-		t.Errorf("%s lacks %s", list, required)
 	}
 }

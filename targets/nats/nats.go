@@ -52,7 +52,7 @@ func (o Options) server() published.Server {
 	return published.Server{Name: "nats-server", Module: "github.com/nats-io/nats-server/v2", Image: "nats:", Simulated: o.Version != ""}
 }
 
-// usualVersion is the newest that Go 1.26 builds.
+// usualVersion is the version that the published results describe.
 const usualVersion = "2.15.3"
 
 const (

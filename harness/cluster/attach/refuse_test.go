@@ -171,7 +171,7 @@ func TestReadErrorsNameNoGoTypes(t *testing.T) {
 		`[]`:             "want a JSON object, got a JSON array",
 		`{"kill": "k"}`:  `field "kill": want an array, got a JSON string`,
 		`{"name": 1}`:    `field "name": want a string, got a JSON number`,
-		`{"nodes": [1]}`: `field "nodes": want an object, got a JSON number`,
+		`{"nodes": [1]}`: `field "nodes.0": want an object, got a JSON number`,
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

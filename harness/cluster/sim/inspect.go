@@ -80,9 +80,8 @@ func (s *simulation) takeCensus() {
 
 // stacksOf returns those of the stack traces that have a node's label.
 func stacksOf(node cluster.Node, all []byte) (own []byte) {
-	quoted, bare := fmt.Appendf(nil, "%q: %q", cluster.NodeLabel, node), fmt.Appendf(nil, "%s: %s}", cluster.NodeLabel, node)
 	for stack := range bytes.SplitSeq(all, []byte("\n\n")) {
-		if header, _, _ := bytes.Cut(stack, []byte("\n")); bytes.Contains(header, quoted) || bytes.Contains(header, bare) {
+		if label, _ := stacks.Label(string(stack), cluster.NodeLabel); label == node {
 			own = append(append(own, stack...), "\n\n"...)
 		}
 	}

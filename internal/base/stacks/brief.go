@@ -10,7 +10,7 @@ import (
 var (
 	// goCall matches the two lines of a call in a Go stack trace, of which a quotation may lack the second.
 	goCall    = lazy.Regexp(`(?m)^(\S+\.\S+)\(([^()\n]*0x[^()\n]*|\.\.\.|)\)$(?:\n\s*(\S+:\d+)(?: \+0x[0-9a-f]+)?$)?`)
-	goHeading = lazy.Regexp(`(?m)^goroutine \d+ \[running\]:\n`)
+	goHeading = lazy.Regexp(`(?m)^goroutine \d+ \[running\](?: \{.*\})?:\n`)
 	// trace matches the start of a Go panic, or an indented line, as the frames of all languages have.
 	trace = lazy.Regexp(`(?m)^(panic: |fatal error: |[ \t])`)
 )

@@ -1,6 +1,9 @@
 package stacks
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 const panicked = "panic: no entry (7)\ngoroutine 1 [running]:\n" +
 	"example.com/kv/wal.(*Log).load(0xc000093d10, {0x7f2729a32000, 0x2?})\n\texample.com/kv/wal/wal.go:31 +0x11ee\n" +
@@ -8,7 +11,8 @@ const panicked = "panic: no entry (7)\ngoroutine 1 [running]:\n" +
 
 func TestBrief(t *testing.T) {
 	const want = "panic: no entry (7)\nin wal.(*Log).load (wal.go:31)\nfrom main.main (main.go:9)\nfrom main.cut"
-	for _, trace := range []string{panicked, WithoutArguments(panicked)} {
+	labelled := strings.Replace(panicked, "[running]:", `[running] {job: "a b"}:`, 1)
+	for _, trace := range []string{panicked, WithoutArguments(panicked), labelled} {
 		if got := Brief(trace); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

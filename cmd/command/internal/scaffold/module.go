@@ -19,7 +19,7 @@ import (
 )
 
 // minimumGo is the go directive of Rashomon's go.mod.
-const minimumGo = "1.26.0"
+const minimumGo = "1.27.0"
 
 // writeModule creates the Go test module, and checks that it builds.
 func (s *scaffold) writeModule(ctx context.Context) error {

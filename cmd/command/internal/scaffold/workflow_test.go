@@ -41,16 +41,16 @@ func TestWorkflowGoVersion(t *testing.T) {
 		files files
 		want  string // the file, or the version
 	}{
-		"no module":         {"test", files{}, "1.26"},
-		"newer":             {"test", files{"go.mod": "module m\r\n\r\ngo 1.27.1 // why\r\n"}, "go.mod"},
-		"the same":          {"test", files{"go.mod": "go 1.26.0", "test/go.mod": "go 1.26.0"}, "go.mod"},
-		"no patch":          {"test", files{"go.mod": "go 1.26", "test/go.mod": "go 1.26.0"}, "go.mod"},
-		"older":             {"test", files{"go.mod": "go 1.22", "test/go.mod": "go 1.26.0"}, "1.26"},
-		"newer toolchain":   {"test", files{"go.mod": "go 1.22\ntoolchain go1.27.0"}, "go.mod"},
-		"newer test module": {"test", files{"go.mod": "go 1.26.0", "test/go.mod": "go 1.27.0"}, "test/go.mod"},
-		"around the test":   {"a/test", files{"a/go.mod": "go 1.26.1", "b/go.mod": "go 1.27"}, "a/go.mod"},
-		"beside the test":   {"test", files{"a/go.mod": "go 1.26.1", "b/c/go.mod": "go 1.27", "vendor/x/go.mod": "go 1.28"}, "b/c/go.mod"},
-		"own workspace":     {"test", files{"go.mod": "go 1.26.0", "go.work": "go 1.27.0"}, "go.mod"},
+		"no module":         {"test", files{}, "1.27"},
+		"newer":             {"test", files{"go.mod": "module m\r\n\r\ngo 1.28.1 // why\r\n"}, "go.mod"},
+		"the same":          {"test", files{"go.mod": "go 1.27.0", "test/go.mod": "go 1.27.0"}, "go.mod"},
+		"no patch":          {"test", files{"go.mod": "go 1.27", "test/go.mod": "go 1.27.0"}, "go.mod"},
+		"older":             {"test", files{"go.mod": "go 1.22", "test/go.mod": "go 1.27.0"}, "1.27"},
+		"newer toolchain":   {"test", files{"go.mod": "go 1.22\ntoolchain go1.28.0"}, "go.mod"},
+		"newer test module": {"test", files{"go.mod": "go 1.27.0", "test/go.mod": "go 1.28.0"}, "test/go.mod"},
+		"around the test":   {"a/test", files{"a/go.mod": "go 1.27.1", "b/go.mod": "go 1.28"}, "a/go.mod"},
+		"beside the test":   {"test", files{"a/go.mod": "go 1.27.1", "b/c/go.mod": "go 1.28", "vendor/x/go.mod": "go 1.29"}, "b/c/go.mod"},
+		"own workspace":     {"test", files{"go.mod": "go 1.27.0", "go.work": "go 1.28.0"}, "go.mod"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.files[".git"] = ""
@@ -64,7 +64,7 @@ func TestWorkflowGoVersion(t *testing.T) {
 }
 
 func TestWorkflowFollowsACommittedWorkspace(t *testing.T) {
-	root := tree(t, map[string]string{"go.mod": "go 1.26.0", "go.work": "go 1.27.0"})
+	root := tree(t, map[string]string{"go.mod": "go 1.27.0", "go.work": "go 1.28.0"})
 	for _, args := range [][]string{{"init"}, {"add", "go.work"}} {
 		if out, err := exec.CommandContext(t.Context(), "git", append([]string{"-C", root}, args...)...).CombinedOutput(); err != nil {
 			t.Fatalf("git %s: %v\n%s", args[0], err, out)

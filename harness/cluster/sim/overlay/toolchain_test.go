@@ -10,9 +10,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
-// newerToolchain is the supported Go release after the one in go.mod. The go command downloads
+// otherToolchain is a supported Go release other than the installed one. The go command downloads
 // it into the module cache.
-const newerToolchain = "go1.27.3"
+const otherToolchain = "go1.27.3"
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -21,23 +21,23 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func TestRepeatsWithNewerToolchain(t *testing.T) {
-	testtier.Nightly(t, "builds a program with "+newerToolchain)
-	t.Setenv("GOTOOLCHAIN", newerToolchain)
+func TestRepeatsWithOtherToolchain(t *testing.T) {
+	testtier.Nightly(t, "builds a program with "+otherToolchain)
+	t.Setenv("GOTOOLCHAIN", otherToolchain)
 	info, err := buildinfo.ReadFile(checkRepeats(t))
 	must(t, err)
-	if info.GoVersion != newerToolchain {
-		t.Errorf("built with %s, want %s", info.GoVersion, newerToolchain)
+	if info.GoVersion != otherToolchain {
+		t.Errorf("built with %s, want %s", info.GoVersion, otherToolchain)
 	}
 	checkSimTests(t)
 }
 
 // The toolchain line of the user's go.mod decides, and not the toolchain that built this test.
 func TestModuleSelectsToolchain(t *testing.T) {
-	testtier.Nightly(t, "builds a program with "+newerToolchain)
-	t.Setenv("GOTOOLCHAIN", "go1.26.0+auto")
+	testtier.Nightly(t, "builds a program with "+otherToolchain)
+	t.Setenv("GOTOOLCHAIN", "go1.27.0+auto")
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module user\n\ngo 1.26.0\n\ntoolchain "+newerToolchain+"\n"), 0o644))
+	must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module user\n\ngo 1.27.0\n\ntoolchain "+otherToolchain+"\n"), 0o644))
 	// Only the overlay's runtime has this function.
 	must(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte(`package main
 
@@ -55,7 +55,7 @@ func main() { print(runtime.Version(), " ", bubbled()) }
 	must(t, err)
 	run := toolchain.Command(t.Context(), "run", ".")
 	run.Dir, run.Env = dir, append(run.Env, "CGO_ENABLED=0")
-	if output, err := run.CombinedOutput(); err != nil || string(output) != newerToolchain+" false" {
+	if output, err := run.CombinedOutput(); err != nil || string(output) != otherToolchain+" false" {
 		t.Errorf("got %q, %v", output, err)
 	}
 }

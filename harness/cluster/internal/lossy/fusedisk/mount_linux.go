@@ -49,6 +49,8 @@ func (d *Disk) Serve(device int) error {
 	server, err := fuse.NewServer(m, fmt.Sprintf("/dev/fd/%d", device), &fuse.MountOptions{
 		MaxWrite: 1 << 20, DisableXAttrs: true, DisableReadDirPlus: true, ExplicitDataCacheControl: true,
 		Logger: log.New(io.Discard, "", 0), // it reports each optional request, such as POLL
+		// By default a panic becomes EIO, and the node would be blamed for a fault that nobody injected.
+		PanicHandler: func(value any) fuse.Status { panic(value) },
 	})
 	if err != nil {
 		return fmt.Errorf("serve the file system: %w", err)

@@ -63,6 +63,11 @@ func (m *mount) Write(cancel <-chan struct{}, in *fuse.WriteIn, data []byte) (ui
 	return n, status
 }
 
+// Writev declines, so that go-fuse passes every write to Write.
+func (m *mount) Writev(<-chan struct{}, *fuse.WriteIn, [][]byte) (uint32, fuse.Status) {
+	return 0, fuse.ENOSYS
+}
+
 // Fsync syncs a file or a directory. The kernel locks the inode meanwhile (fuse_fsync in
 // fs/fuse/file.c), so unlike in ext4, writes to the same file wait for it.
 func (n *node) Fsync(ctx context.Context, opened gofs.FileHandle, flags uint32) syscall.Errno {

@@ -48,7 +48,7 @@ func TestPanic(t *testing.T) {
 	again := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestPanic$")
 	again.Env = append(os.Environ(), variable+"="+dir)
 	said, err := again.CombinedOutput()
-	if err == nil || !strings.Contains(string(said), "panic: out of luck") || !strings.Contains(string(said), `"`+cluster.NodeLabel+`": "n`) {
+	if err == nil || !strings.Contains(string(said), "panic: out of luck") || !strings.Contains(string(said), "{"+cluster.NodeLabel+": n") {
 		t.Errorf("error %v; it said:\n%s", err, said)
 	}
 	run, err := history.ReadRun(dir)
