@@ -313,13 +313,13 @@ func leaseHistory(seed uint64, defect anomaly.Name) *history.Run {
 	case anomaly.NoExpiry:
 		life, step = time.Hour, 40*time.Second
 	case anomaly.StaleRead:
-		lag = time.Duration(random.Int64N(int64(3 * time.Second)))
+		lag = random.N(3 * time.Second)
 	}
 	var renewed []time.Duration
 	isAlive := func(now time.Duration) bool {
 		return slices.ContainsFunc(renewed, func(at time.Duration) bool { return at <= now && now < at+life })
 	}
-	for i, now := 0, time.Second; i < 20; i, now = i+1, now+time.Duration(random.Int64N(int64(step))) {
+	for i, now := 0, time.Second; i < 20; i, now = i+1, now+random.N(step) {
 		request, reply, node := kvop.Request{Step: kv.Step{Kind: kv.Get, Query: kv.Query{Key: "l"}}}, kvop.Reply{}, random.IntN(2)
 		outcome := history.OK
 		switch {

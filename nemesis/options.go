@@ -46,7 +46,7 @@ func (f *fault) applyOptions(rng *rand.Rand) {
 		f.write.Skipped = rng.IntN(cmp.Or(f.Writes, usualReplies))
 	}
 	if f.Failover != 0 {
-		f.linger = time.Duration(rng.Int64N(int64(f.Failover)))
+		f.linger = rng.N(f.Failover)
 	}
 	if f.Offset != 0 {
 		f.Clock.Offset = f.Offset

@@ -30,9 +30,7 @@ func Foreground(ctx context.Context, binary Binary, trial any, dir string, stdou
 	result, err := p.try(Order{Trial: encoded, Dir: dir}, math.MaxInt64)
 	lines.flush()
 	printed, _ := p.printed()
-	if end := strings.LastIndex(printed, answerStart); end >= 0 {
-		printed = printed[:end]
-	}
+	printed, _, _ = strings.CutLast(printed, answerStart)
 	_, _ = io.WriteString(stdout, printed) // The result does not depend on it.
 	return result, err
 }

@@ -29,9 +29,8 @@ var shiftScales = []time.Duration{200 * time.Microsecond, 5 * time.Millisecond, 
 // shifted moves the start and end of each fault at random, and delays the operations before the final
 // phase by less than a network hop. The phases and the order of events stay the same.
 func shifted(run *history.Run, random *rand.Rand) *history.Run {
-	upTo := func(limit time.Duration) time.Duration { return time.Duration(random.Int64N(int64(limit))) }
 	changed := withOperations(run, slices.Clone(run.History.Operations))
-	delay, final := upTo(shiftScales[0]), run.PhaseBegins(history.Final)
+	delay, final := random.N(shiftScales[0]), run.PhaseBegins(history.Final)
 	for i := range changed.History.Operations {
 		if o := &changed.History.Operations[i]; o.Invoke < final {
 			o.Invoke = min(o.Invoke+delay, final-1)
@@ -42,7 +41,7 @@ func shifted(run *history.Run, random *rand.Rand) *history.Run {
 	scale := shiftScales[random.IntN(len(shiftScales))]
 	for i := 1; i+1 < len(events); i++ {
 		if e := &events[i]; e.Fault > 0 {
-			e.Time = min(max(e.Time-scale+upTo(2*scale), events[i-1].Time), events[i+1].Time)
+			e.Time = min(max(e.Time-scale+random.N(2*scale), events[i-1].Time), events[i+1].Time)
 		}
 	}
 	changed.Events = events

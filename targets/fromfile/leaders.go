@@ -52,10 +52,9 @@ func parseClaims(node cluster.Node, words []string) ([]harness.Leadership, error
 	}
 	claims := make([]harness.Leadership, len(words))
 	for i, word := range words {
-		last := strings.LastIndexByte(word, '=')
-		shard := word[:max(last, 0)]
-		term, err := termOf(word[last+1:])
-		if shard == "" || err != nil {
+		shard, number, found := strings.CutLast(word, "=")
+		term, err := termOf(number)
+		if !found || shard == "" || err != nil {
 			return nil, fmt.Errorf("invalid word %.60q in the answer to the leader query (want SHARD=TERM, such as orders=3)", word)
 		}
 		claims[i] = harness.Leadership{Node: node, Shard: shard, Term: uint64(term)}

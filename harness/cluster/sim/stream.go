@@ -47,7 +47,7 @@ func (globalSource) Uint64() uint64 { return rand.Uint64() }
 
 // below returns a random duration in [0, limit).
 func below(random *rand.Rand, limit time.Duration) time.Duration {
-	return time.Duration(random.Int64N(int64(limit)))
+	return random.N(limit)
 }
 
 // streamKey derives the seed of a named part of the simulation.

@@ -137,8 +137,7 @@ func TestAPollEndsAtTheFirstAnswer(t *testing.T) {
 			s.mu.Lock()
 			s.issued, s.err = nil, err
 			s.mu.Unlock()
-			time.Sleep(length)
-			synctest.Wait()
+			synctest.Sleep(length)
 			return xslices.Count(s.issued, func(o string) bool { return o == "read latest at n2" })
 		}
 		refused := errors.New("no leader")

@@ -51,13 +51,13 @@ func StatOf(id int) Stat { return parseStat(Read(id, "stat")) }
 
 // parseStat parses "pid (name) state …", where the name may contain anything.
 func parseStat(text string) Stat {
-	end := strings.LastIndexByte(text, ')')
-	fields := strings.Fields(text[end+1:])
-	if end < 0 || len(fields) < 20 {
+	pidAndName, rest, _ := strings.CutLast(text, ")")
+	fields := strings.Fields(rest)
+	if len(fields) < 20 {
 		return Stat{State: "X"}
 	}
 	s := Stat{State: fields[0]}
-	_, s.Name, _ = strings.Cut(text[:end], "(")
+	_, s.Name, _ = strings.Cut(pidAndName, "(")
 	s.Parent, _ = strconv.Atoi(fields[1])
 	s.Group, _ = strconv.Atoi(fields[2])
 	s.Threads, _ = strconv.Atoi(fields[17])

@@ -110,7 +110,7 @@ func (s *search) nextTime(j jump) (at time.Duration, ok bool) {
 	if j.logOdds < math.Log(minOdds) && s.started%3 == 0 { // bisection alone would never correct a wrong first guess
 		switch late := j.quantile(0.99); { // where failures are most likely, whose number decides the odds
 		case s.started%2 == 1:
-			return time.Duration(s.random.Int64N(int64(s.end) + 1)), true
+			return s.random.N(s.end + 1), true
 		case s.started > 2*surveySamples && s.count(0, s.end-1).Failed == 0: // the violation may have followed its cause at once
 			return s.end, true
 		default:
@@ -122,7 +122,7 @@ func (s *search) nextTime(j jump) (at time.Duration, ok bool) {
 		}
 		return j.bisect(s.random), true
 	}
-	near := time.Duration(s.random.Int64N(int64(s.margin()/4) + 1))
+	near := s.random.N(s.margin()/4 + 1)
 	passing, failing := s.sides(from, to, s.margin())
 	switch {
 	case len(passing) >= sideSamples && len(failing) >= sideSamples:

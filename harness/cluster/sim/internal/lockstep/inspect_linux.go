@@ -81,9 +81,9 @@ func (p *Process) selectDelays() {
 	h, selected := p.child.header, p.config.Inspection.DelayedSites()
 	h.SelectsDelays = selected != nil
 	for _, site := range selected {
-		if colon := strings.LastIndexByte(site, ':'); colon >= 0 {
-			line, _ := strconv.ParseInt(site[colon+1:], 10, 32) // recordDelays has written it
-			hash := protocol.SiteHash([]byte(site[:colon]), int32(line))
+		if file, number, found := strings.CutLast(site, ":"); found {
+			line, _ := strconv.ParseInt(number, 10, 32) // recordDelays has written it
+			hash := protocol.SiteHash([]byte(file), int32(line))
 			h.DelayedSites[hash/8] |= 1 << (hash % 8)
 		}
 	}
