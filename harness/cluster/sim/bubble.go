@@ -88,8 +88,6 @@ func showLabels() {
 // live does in real time what f wants done aside. In the eyes of a bubble, who waits for a
 // channel that was made outside is busy, so no virtual time passes meanwhile.
 func live(ctx context.Context, standstill time.Duration, f func(ctx context.Context, aside func(func()))) error {
-	restore := protectRaceDetector()
-	defer restore()
 	b, ended := &bubble{jobs: make(chan func()), done: make(chan struct{})}, make(chan error, 1)
 	go func() {
 		var err error
