@@ -340,10 +340,10 @@ func TestUnsoundFamilies(t *testing.T) {
 		f.On, f.Inject, f.Modes = history.OnLinks, nil, []Mode{{Name: "silent", Draw: draw}}
 	}
 	for want, f := range map[string]Family{
-		`fault family "": invalid name`:                      sound(func(f *Family) { f.Name = "" }),
-		`fault family "a b": invalid name`:                   sound(func(f *Family) { f.Name = "a b" }),
-		`fault family "overlap": invalid name`:               sound(func(f *Family) { f.Name = "overlap" }),
-		`fault family "kill": the name is already in use`:    sound(func(f *Family) { f.Name = "kill" }),
+		`fault family "": invalid name`:                   sound(func(f *Family) { f.Name = "" }),
+		`fault family "a b": invalid name`:                sound(func(f *Family) { f.Name = "a b" }),
+		`fault family "overlap": invalid name`:            sound(func(f *Family) { f.Name = "overlap" }),
+		`fault family "kill": the name is already in use`: sound(func(f *Family) { f.Name = "kill" }),
 		`On is "disks"`:                                      sound(func(f *Family) { f.On = "disks" }),
 		`needs an Inject function`:                           sound(func(f *Family) { f.Inject = nil }),
 		`this family acts on links`:                          sound(func(f *Family) { onLinks(f); f.Away = true }),
