@@ -40,7 +40,16 @@ func NewBox[T any]() (b Box[T]) { return b }
 -- b/b.go --
 package b
 
-import "example.com/m/a"
+import (
+	"math/rand/v2"
+
+	"example.com/m/a"
+)
+
+// Dice has the method N, whose type parameter has an unexported constraint.
+type Dice struct{ *rand.Rand }
+
+func (Dice) Pick[T any](from []T) T { return from[0] }
 
 func Latest() *a.Entry { return nil }
 -- examples/one/go.mod --
@@ -109,6 +118,7 @@ func TestChanges(t *testing.T) {
 		{name: "removed promoted field", edits: []string{"ID int", "id int"}, want: "a.Entry.ID: removed"},
 		{name: "pointer receiver", edits: []string{"(Entry) Title", "(*Entry) Title"}, want: "a.Entry.Title: removed"},
 		{name: "generic method", edits: []string{"Get() T", "Get(int) T"}, want: "Get: changed"},
+		{name: "method with type parameters", edits: []string{"(from []T)", "(from []T, n int)"}, want: "Pick: changed"},
 		{name: "interface method", edits: []string{"Read() int", "Read() int; Close()"}, want: "a.Client.Close: added"},
 		{name: "not comparable", edits: []string{"note string", "note []string"}, want: "old is comparable, new is not"},
 		{name: "constant", edits: []string{"0.1", "0.2"}, want: "a.Share: value changed"},

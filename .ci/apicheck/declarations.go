@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"go/constant"
+	"go/token"
 	"go/types"
 	"maps"
 	"regexp"
@@ -41,8 +42,8 @@ func declarations(m *module) []byte {
 
 type printer struct {
 	*module
-	packages map[string]*types.Package // the module's packages that types refer to, by path
-	imports  map[string]bool           // other packages that types refer to
+	packages map[string]*types.Package // the packages that types refer to, by path
+	imports  map[string]bool           // those of them that the source imports
 	printed  map[string]string         // declarations by name
 }
 
@@ -90,10 +91,7 @@ func (p *printer) declaration(name string, object types.Object) string {
 	case *types.Var:
 		return fmt.Sprintf("var %s %s\n", name, p.format(object.Type()))
 	case *types.Func:
-		if object.Signature().TypeParams().Len() > 0 { // A generic function needs a body.
-			return fmt.Sprintf("func %s%s {}\n", name, p.signature(object))
-		}
-		return fmt.Sprintf("func %s%s\n", name, p.signature(object))
+		return fmt.Sprintf("func %s%s%s\n", name, p.signature(object), functionBody(object))
 	}
 	if alias, ok := object.Type().(*types.Alias); ok {
 		parameters, _ := p.typeParameters(alias.TypeParams())
@@ -126,24 +124,34 @@ func literal(value constant.Value) string {
 	return value.ExactString()
 }
 
-// format returns the source of a type, and declares the module's types that it refers to.
+// format returns the source of a type, and declares the types that it refers to, unless they can be imported from
+// another module.
 func (p *printer) format(t types.Type) string {
 	text := types.TypeString(t, func(pkg *types.Package) string {
-		if !p.contains(pkg.Path()) {
-			p.imports[pkg.Path()] = true
-			return identifier(pkg.Path())
-		}
 		p.packages[pkg.Path()] = pkg
 		return "<<" + pkg.Path() + ">>"
 	})
 	return markedName.ReplaceAllStringFunc(resultName.ReplaceAllString(text, ""), func(marked string) string {
 		parts := markedName.FindStringSubmatch(marked)
-		return p.declare(p.packages[parts[1]].Scope().Lookup(parts[2]))
+		path, name := parts[1], parts[2]
+		if !p.contains(path) && token.IsExported(name) {
+			p.imports[path] = true
+			return identifier(path) + "." + name
+		}
+		return p.declare(p.packages[path].Scope().Lookup(name))
 	})
 }
 
 func (p *printer) signature(function types.Object) string {
 	return strings.TrimPrefix(p.format(function.Type()), "func")
+}
+
+// functionBody returns an empty body for a function or method with type parameters, which must have one.
+func functionBody(function types.Object) string {
+	if function.Type().(*types.Signature).TypeParams().Len() > 0 {
+		return " {}"
+	}
+	return ""
 }
 
 // typeParameters returns a list such as "[K comparable, V any]", and "[K, V]".
@@ -205,7 +213,7 @@ func (p *printer) methods(receiver string, named *types.Named) (text string) {
 			star = ""
 		}
 		if method.Exported() {
-			text += fmt.Sprintf("func (%s%s) %s%s\n", star, receiver, method.Name(), p.signature(method))
+			text += fmt.Sprintf("func (%s%s) %s%s%s\n", star, receiver, method.Name(), p.signature(method), functionBody(method))
 		}
 	}
 	return text
