@@ -35,13 +35,27 @@ func flagError(err error) error {
 	return err
 }
 
+// outOfRange reports whether a value is a number that does not fit a flag's type. pflag's errors do not say so.
+func outOfRange(kind, value string) bool {
+	var err error
+	switch kind {
+	case "int", "int64":
+		_, err = strconv.ParseInt(value, 0, 64)
+	case "uint", "uint64":
+		_, err = strconv.ParseUint(value, 0, 64)
+	case "float64":
+		_, err = strconv.ParseFloat(value, 64)
+	}
+	return errors.Is(err, strconv.ErrRange)
+}
+
 // valueError says what is wrong with a value, without the names of Go's parsing functions.
 func valueError(invalid *pflag.InvalidValueError) error {
 	kind := invalid.GetFlag().Value.Type()
 	switch {
 	case kind == "uint16":
 		return errors.New("must be a whole number between 0 and 65535")
-	case errors.Is(invalid, strconv.ErrRange):
+	case outOfRange(kind, invalid.GetValue()):
 		return errors.New("the number is out of range")
 	case kind == "duration":
 		return errors.New("must be a duration with a unit, such as 500ms, 30s or 2h")
