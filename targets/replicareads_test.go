@@ -183,6 +183,9 @@ func TestAFindingOfThoseReadsIsReduced(t *testing.T) {
 	if ranPatched(t) {
 		return
 	}
+	// The faults are chosen below by their victims, so the run must repeat. The first trial of a process differs from
+	// later ones with the same seed, because it fills caches.
+	nodetest.Run(t, defaultTrial(t, "partition", 3))
 	trial, run, result, damaged := foundByPromotion(t)
 	fails := func(ctx context.Context, trial harness.Trial) bool {
 		trial.Dir = filepath.Join(t.TempDir(), "run")
