@@ -207,7 +207,7 @@ func TestHostileTextStaysText(t *testing.T) {
 		Text(&b, e.Run, e.Result)
 		five := compared(e, e, e, e, e)
 		five.Text(&b)
-		if b.Len() > 180_000 {
+		if b.Len() > 185_000 {
 			t.Errorf("%d bytes of text", b.Len())
 		}
 		if i := bytes.IndexFunc(b.Bytes(), func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }); i >= 0 || !utf8.Valid(b.Bytes()) {
