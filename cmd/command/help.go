@@ -63,7 +63,7 @@ func flagHelp(flags *pflag.FlagSet) string {
 		if sections[heading] == nil {
 			sections[heading] = pflag.NewFlagSet(heading, pflag.ContinueOnError)
 		}
-		sections[heading].AddFlag(flag)
+		sections[heading].AddFlag(withoutBoolSuffix(flag))
 	})
 	var texts []string
 	for _, heading := range slices.SortedFunc(maps.Keys(sections), func(a, b string) int {
@@ -73,6 +73,16 @@ func flagHelp(flags *pflag.FlagSet) string {
 		texts = append(texts, fmt.Sprintf("%s:\n%s", title, sections[heading].FlagUsagesWrapped(helpWidth)))
 	}
 	return strings.Join(texts, "\n")
+}
+
+// withoutBoolSuffix returns a flag that the help lists as "--json" instead of "--json[=true|false]".
+func withoutBoolSuffix(flag *pflag.Flag) *pflag.Flag {
+	if flag.Value.Type() != "bool" {
+		return flag
+	}
+	plain := *flag
+	plain.Value = struct{ pflag.Value }{flag.Value} // hides the method IsBoolFlag
+	return &plain
 }
 
 func init() { cobra.AddTemplateFunc("rashomonFlags", flagHelp) }
