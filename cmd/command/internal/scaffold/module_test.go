@@ -188,7 +188,7 @@ func TestGoScaffoldForAnImageCompiles(t *testing.T) {
 	const porcupine = "github.com/anishathalye/porcupine"
 	root := tree(t, map[string]string{
 		".git":     "",
-		"go.mod":   "module example.com/store\ngo 1.26\nrequire " + porcupine + " v0.1.0\nreplace " + porcupine + " => ./old\n",
+		"go.mod":   "module example.com/store\ngo 1.27\nrequire " + porcupine + " v0.1.0\nreplace " + porcupine + " => ./old\n",
 		"store.go": "package store\nimport _ \"" + porcupine + "\"\n",
 		// Rashomon does not compile with this version, which adds a note.
 		"old/go.mod":       "module " + porcupine + "\ngo 1.22\n",
