@@ -125,8 +125,16 @@ func TestRefusedSettings(t *testing.T) {
 		"did not use the option": func(context.Context, cluster.Place, testcontainers.ContainerCustomizer) (testcontainers.Container, error) {
 			return nil, nil
 		},
+		// This modifier runs after that of the node's option, and its setting must not be dropped.
+		"PidMode": func(ctx context.Context, _ cluster.Place, option testcontainers.ContainerCustomizer) (testcontainers.Container, error) {
+			return testcontainers.Run(ctx, image, option, testcontainers.WithHostConfigModifier(func(c *container.HostConfig) { c.PidMode = "host" }))
+		},
 		"pass the node's option last": func(ctx context.Context, _ cluster.Place, option testcontainers.ContainerCustomizer) (testcontainers.Container, error) {
-			return testcontainers.Run(ctx, image, option, testcontainers.WithConfigModifier(func(*container.Config) {}))
+			var replaceModifier testcontainers.CustomizeRequestOption = func(r *testcontainers.GenericContainerRequest) error {
+				r.ConfigModifier = func(*container.Config) {}
+				return nil
+			}
+			return testcontainers.Run(ctx, image, option, replaceModifier)
 		},
 	} {
 		if err := describe(run); err == nil || !strings.Contains(err.Error(), want) {
