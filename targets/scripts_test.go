@@ -90,11 +90,22 @@ func isolatedFollower(hasLeader bool) forced {
 
 // leaseHolderInThePast forces a stale read where the leader trusts a lease by its wall clock.
 var leaseHolderInThePast = bySteps(func(r register) {
-	leader := r.Leader()
-	r.write(leader)
-	r.read(leader, anyValue) // which takes the lease
-	r.Inject("clock:" + leader + ":offset=-1h")
-	r.cut(leader)
+	r.write(r.Leader())
+	// A lease ends with its term, and a busy machine can cause an election at any time before the cut.
+	var leader cluster.Node
+	r.Await("a node that holds the lease after its cut", func() error {
+		leader = r.Leader()
+		if _, _, err := r.Read(leader, "x"); err != nil { // which takes the lease
+			return err
+		}
+		r.Inject("clock:" + leader + ":offset=-1h")
+		r.cut(leader)
+		_, _, err := r.Read(leader, "x")
+		if err != nil {
+			r.Heal()
+		}
+		return err
+	})
 	r.write(r.Leader(leader))
 	r.read(leader, anyValue)
 }, cluster.ClockFault)
