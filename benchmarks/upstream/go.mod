@@ -76,3 +76,7 @@ require (
 	k8s.io/utils v0.0.0-20260108192941-914a6e750570 // indirect
 	sigs.k8s.io/yaml v1.6.0 // indirect
 )
+
+// seaweedfs/raft requires this version, which has the same packages as genproto/googleapis/rpc. In a workspace, importing
+// them would be ambiguous.
+exclude google.golang.org/genproto v0.0.0-20200526211855-cb27e3aa2013
