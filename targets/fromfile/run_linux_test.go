@@ -238,13 +238,20 @@ ready: read`, shellClient(`*'"node":"n1"'*) node=n1;; *'"node":"n2"'*) node=n2;;
 	}
 }
 
+// The first write makes the nodes exit, and returns when their processes are gone.
 func TestNodeIsNotRestartedOnceReady(t *testing.T) {
 	testtier.RealTime(t, "runs servers as processes")
 	t.Parallel()
 	trial, _ := briefTrial(t, `start-restarts: 5
-program: [sh, -c, 'until [ -e "$0" ]; do sleep 0.01; done; exit 3', "{{.Dir}}/written"]
+program: [sh, -c, 'echo $$ >"$0/$1.pid"; until [ -e "$0/written" ]; do sleep 0.01; done; exit 3', "{{.Dir}}", "{{.Node}}"]
 ready: {run: [echo, ok]}
-client: {read: {run: [echo, ok]}, write: {run: [sh, -c, 'touch written; sleep 0.1; echo ok']}}`, "")
+client: {read: {run: [echo, ok]}, write: {run: [sh, client.sh]}}`, `touch written
+for node in n1 n2; do
+  until [ -s $node.pid ] && ! kill -0 $(cat $node.pid) 2>/dev/null; do sleep 0.01; done
+done
+echo ok`)
+	// On a busy machine, a brief phase may have no write.
+	trial.Seed, trial.Operations, trial.Quiet = 1, 30, time.Minute
 	run, _, err := harness.Run(t.Context(), trial)
 	crashes := 0
 	for _, event := range run.Events {
