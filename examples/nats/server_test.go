@@ -63,36 +63,46 @@ func target(t *testing.T) harness.Target {
 // ready wants JetStream to answer through every server, and every server to hear
 // all of them: replies are lost until all routes are there.
 func ready(ctx context.Context, c cluster.Cluster) error {
-	var heard []*nats.Subscription
-	var conns []*nats.Conn
+	conns := map[cluster.Node]*nats.Conn{}
 	for _, node := range c.Nodes() {
 		conn, js, err := connect(ctx, c, node)
 		if err != nil {
 			return fmt.Errorf("%s: %w", node, err)
 		}
 		defer conn.Close()
-		hears, err := conn.SubscribeSync("ready")
-		if err == nil {
-			_, err = js.AccountInfo(ctx)
-		}
-		if err != nil {
+		if _, err := js.AccountInfo(ctx); err != nil {
 			return fmt.Errorf("%s: %w", node, err)
 		}
-		conns, heard = append(conns, conn), append(heard, hears)
+		conns[node] = conn
 	}
-	for _, conn := range conns {
-		if err := conn.Publish("ready", nil); err != nil {
-			return err
-		}
-	}
-	for i, node := range c.Nodes() {
-		for range conns {
-			if _, err := heard[i].NextMsgWithContext(ctx); err != nil {
-				return fmt.Errorf("%s does not hear all servers: %w", node, err)
+	for _, to := range c.Nodes() {
+		for _, from := range c.Nodes() {
+			if err := deliver(ctx, conns[from], conns[to], "ready."+from+"."+to); err != nil {
+				return fmt.Errorf("%s does not hear %s: %w", to, from, err)
 			}
 		}
 	}
 	return nil
+}
+
+// deliver publishes through one connection until the other has received a message. A server drops a message if it has
+// not yet learned of the subscription.
+func deliver(ctx context.Context, from, to *nats.Conn, subject string) error {
+	subscription, err := to.SubscribeSync(subject)
+	if err != nil {
+		return err
+	}
+	for {
+		if err := from.Publish(subject, nil); err != nil {
+			return err
+		}
+		attempt, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
+		_, err := subscription.NextMsgWithContext(attempt)
+		cancel()
+		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
+			return err
+		}
+	}
 }
 
 // prepare creates what the clients use, the stream last.
