@@ -27,6 +27,10 @@ const (
 	initPackage = "github.com/rashomon-io/rashomon/internal/testtier/qemu/testdata/guest"
 )
 
+// instructionTime makes the guest's clock advance by 4 ns for each instruction, which is near the speed of emulation.
+// By default it follows the host's clock, so a program in the guest is charged for the time that QEMU waits for a core.
+const instructionTime = "shift=2"
+
 // Modes of the files in a Root.
 const (
 	directory  = 0o040755
@@ -113,7 +117,7 @@ type Machine struct {
 
 // TimeoutFlag returns the -test.timeout flag for a test binary in the guest. The speed of emulation depends on the
 // host and on its load, so the guest has no limit of its own. It gets most of the time that t has left, and the
-// remainder lets it print its goroutines before t times out.
+// remainder lets it print its goroutines before t times out, unless its clock is far behind the host's.
 func TimeoutFlag(t *testing.T) string {
 	t.Helper()
 	deadline, ok := t.Deadline()
@@ -142,7 +146,7 @@ func (m Machine) Test(t *testing.T, root *Root, command Command, required ...str
 		t.Fatal(err)
 	}
 	output, err := exec.CommandContext(t.Context(), emulator, "-machine", "virt", "-cpu", m.CPU, "-m", "3G", "-nographic", "-nic", "none",
-		"-no-reboot", "-kernel", filepath.Join(cache, m.Kernel, "vmlinuz"), "-initrd", initramfs, "-append", "quiet panic=-1").CombinedOutput()
+		"-icount", instructionTime, "-no-reboot", "-kernel", filepath.Join(cache, m.Kernel, "vmlinuz"), "-initrd", initramfs, "-append", "quiet panic=-1").CombinedOutput()
 	text := string(output)
 	t.Log(text)
 	if err != nil || !strings.Contains(text, "guest: result: <nil>") || strings.Contains(text, "--- SKIP") {
