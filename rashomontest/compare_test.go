@@ -46,7 +46,7 @@ func TestComparePassesSystemsThatKeepTheirClaims(t *testing.T) {
 }
 
 func TestCompareFailsOnlyTheSystemsAtFault(t *testing.T) {
-	testtier.Full(t, "builds the test for the simulation")
+	testtier.Nightly(t, "compares three systems, and shrinks and explains a failure")
 	setFlag(t, "rashomon.seed", "3")
 	r, correct, buggy, broken := record(t), replicated(false), replicated(true), replicated(false)
 	correct.Name, buggy.Name, broken.Name = "correct", "buggy", "broken"

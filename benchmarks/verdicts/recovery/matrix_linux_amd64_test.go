@@ -21,17 +21,10 @@ func TestMatrix(t *testing.T) {
 	testtier.Full(t, "builds a service, and simulates it")
 	cells := []cell{
 		plain(single, command, hangs),
-		plain(replicas, client, refuses),
-		plain(replicas, function, oneNode),
-		plain(dependency, function, cured),
-		plain(worker, client, slow),
-		plain(single, function, cached),
 		plain(replicas, steps, oneNode),
 		plain(dependency, beside, refuses),
+		plain(worker, client, slow),
 		{topology: worker, load: function, defect: stalls, bound: tightBound},
-		{topology: dependency, load: function, defect: stallsAfterCut, bound: tightBound},
-		{topology: dependency, load: function, defect: waitsForTCP, bound: tightBound},
-		{topology: dependency, load: function, defect: loading, bound: tightBound, health: true},
 	}
 	if testtier.NightlyEnabled() {
 		cells = allCells()

@@ -183,7 +183,7 @@ func TestGoScaffoldWithoutAProductionModule(t *testing.T) {
 }
 
 func TestGoScaffoldForAnImageCompiles(t *testing.T) {
-	testtier.Full(t, "builds a user's module")
+	testtier.Nightly(t, "compiles the container libraries again for a user's module")
 	t.Parallel()
 	const porcupine = "github.com/anishathalye/porcupine"
 	root := tree(t, map[string]string{
