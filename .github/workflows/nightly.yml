@@ -11,7 +11,7 @@ jobs:
   # What ci.yml leaves out: see .ci/nightly. With empty caches it also builds servers and images.
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 240
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
