@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/rashomon-io/rashomon/cmd/command"
+	"github.com/rashomon-io/rashomon/cmd/textbook"
+	"github.com/rashomon-io/rashomon/targets"
 )
 
 // writeCommands generates the command reference from the Cobra commands.
@@ -195,4 +197,8 @@ func flagAliases(t *testing.T, commands []*cobra.Command) [][]string {
 		rows = append(rows, []string{codeSpan("--" + old), codeSpan("--" + current), strings.Join(users, ", ")})
 	}
 	return rows
+}
+
+func root() *cobra.Command {
+	return command.RootOf(command.Command{Name: "rashomon", Targets: targets.All, Commands: []*cobra.Command{textbook.Command(targets.All)}})
 }

@@ -19,12 +19,9 @@ import (
 	"github.com/rashomon-io/rashomon/cmd/command"
 	"github.com/rashomon-io/rashomon/cmd/textbook"
 	"github.com/rashomon-io/rashomon/harness/campaign"
-	"github.com/rashomon-io/rashomon/harness/cluster/attach"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/reports/runreport"
-	"github.com/rashomon-io/rashomon/targets/fromfile"
-	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // releases has a directory for each release, with files that the release wrote or read.
@@ -190,30 +187,6 @@ func TestProbesFileHasAVersion(t *testing.T) {
 	requireRefused(t, "probes.json: the file has format version 99", "check sim", "shrink sim", "export --edn sim")
 	if err := history.WriteProbes("sim", unversioned.Probes); err == nil {
 		t.Error("WriteProbes replaced a newer file")
-	}
-}
-
-func TestReleasedInputFilesOpen(t *testing.T) {
-	dir := filepath.Join(releases, "c37197a", "files")
-	if target, err := fromfile.Target(filepath.Join(dir, "target.yaml")); err != nil || target.Name != "etcd-http" {
-		t.Errorf("target file: name %q, %v", target.Name, err)
-	}
-	workload, claim, err := workloads.Weighed(filepath.Join(dir, "workload.yaml"))
-	wantClaim := &history.Claim{CAP: "AP", Expect: []string{"stale read"}, Guarantees: []string{"monotonic reads"}}
-	if register, _ := workload.(workloads.Register); err != nil || register.Keys != 20 || register.ReadPercent != 90 || !reflect.DeepEqual(claim, wantClaim) {
-		t.Errorf("workload file: %+v, %+v, %v", workload, claim, err)
-	}
-	cluster, err := attach.Read(filepath.Join(dir, "attach.json"))
-	cluster.Consent = "staging"
-	if err := errors.Join(err, cluster.Validate()); err != nil || len(cluster.Nodes) != 3 {
-		t.Errorf("attach file: %d nodes, %v", len(cluster.Nodes), err)
-	}
-	c, _, err := root().Find([]string{"campaign"})
-	if err == nil {
-		err = command.ReadCampaignFile(filepath.Join(dir, "campaign.yaml"), c.Flags())
-	}
-	if got := c.Flag("target").Value.String(); err != nil || !strings.Contains(got, "raft:reads=any") || c.Flag("seeds").Value.String() != "2" {
-		t.Errorf("campaign file: targets %s, %v", got, err)
 	}
 }
 

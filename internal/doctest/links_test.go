@@ -109,8 +109,7 @@ func TestReadmeListsEveryPage(t *testing.T) {
 			index, link = "docs/results/published-bugs.md", "reports/"+report
 		}
 		listed := slices.ContainsFunc(readPage(t, index).prose, func(l line) bool { return strings.Contains(l.text, "]("+link+")") })
-		const forwarding = "docs/target-file.md" // the files that released versions of init wrote link to it
-		if strings.HasPrefix(p.path, "docs/") && !listed && p.path != forwarding {
+		if strings.HasPrefix(p.path, "docs/") && !listed {
 			t.Errorf("%s does not link to %s", index, p.path)
 		}
 	}

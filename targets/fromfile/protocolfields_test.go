@@ -7,8 +7,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// Client programs that were written for c37197a depend on these fields.
-func TestReleasedClientProtocolFieldsStillExist(t *testing.T) {
+// Client programs depend on these documented fields.
+func TestClientProtocolHasItsDocumentedFields(t *testing.T) {
 	for op, fields := range map[history.Kind][]string{
 		opening:       {"id", "op", "key", "value", "timeout", "node", "address", "ports"},
 		history.Write: {"id", "op", "key", "value", "timeout"},
