@@ -4,18 +4,13 @@ import (
 	"context"
 	"errors"
 	"reflect"
-	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/project"
 	"github.com/rashomon-io/rashomon/internal/execution/settings"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
 )
 
 // A manifestFile is the trial.json of one attempt.
@@ -37,13 +32,14 @@ func (t *trialPlan) manifest() history.Manifest {
 	_, replayed := t.Workload.(again)
 	call := t.args.Call
 	m := history.Manifest{
-		Version: history.Version,
+		Version: fileversion.Trial,
 		Started: time.Now(),
 
 		Target:     t.Target.Name,
 		Options:    t.Target.Options,
 		File:       t.Target.File,
 		Claim:      t.Target.Claim,
+		Defaults:   defaults.All(),
 		NoFailover: t.Target.NoFailover,
 		LeaderOnly: t.Target.LeaderOnly,
 		OfSystem:   t.args.OfSystem,
@@ -74,13 +70,6 @@ func (t *trialPlan) manifest() history.Manifest {
 	}
 	if t.Target.Elected != nil {
 		m.Elected = t.Target.Elected.String()
-	}
-	newClaim := t.policy.Needs(guarantee.Leaders | guarantee.LateEffects | guarantee.LongHolds)
-	if driverrun.IsScenario(m) || t.isUnloaded() || newClaim { // Earlier releases would give another verdict.
-		m.Version = fileversion.SupervisedTrial
-	}
-	if t.hasEpisodes() || t.replaysCues() {
-		m.Version = fileversion.EpisodesTrial
 	}
 	settings.Copy(settings.InManifest(&m), settings.InTrial(&t.Trial))
 	return m
@@ -125,47 +114,16 @@ func (f *manifestFile) update(d *deployment, pacer *faultPacer) (err error) {
 // finish completes the file and the manifest of a run that has ended. That of a deterministic run is not updated earlier,
 // because the addresses of objects, and so the history, would depend on texts such as the reproduce command.
 func (f *manifestFile) finish(recorded *history.Run, measured *measurements) error {
-	// To earlier releases every exit is a crash, and they do not know rival leaders, so they must not read such a run.
-	isNewEvent := func(e history.Event) bool { return mayBeAllowed(e) || e.Type == leadership.RivalsEvent }
-	hasNewEvents := slices.ContainsFunc(recorded.Events, isNewEvent)
-	if hasNewEvents {
-		f.current.Version = max(f.current.Version, fileversion.SupervisedTrial)
-		recorded.Manifest.Version = f.current.Version
-	}
-	if slices.ContainsFunc(recorded.Events, needsVersion4) {
-		hasNewEvents = true
-		f.current.Version = fileversion.EpisodesTrial
-		recorded.Manifest.Version = fileversion.EpisodesTrial
-	}
 	if measured.expensive { // The rate may have been lowered after the last update.
 		f.current.RatePerSecond = measured.rate
 		f.current.Derived.Expensive = true
 	}
-	switch {
-	case f.trial.deterministic():
-		if f.current.Request != nil {
-			f.current.Request.Events = digest(recorded.Events)
-		}
-		recorded.Manifest = f.current
-	case !hasNewEvents:
+	if !f.trial.deterministic() {
 		return nil
 	}
-	return f.write()
-}
-
-// needsVersion4 reports whether release 0.7.0 would misread the event. It would replay a held write on any port,
-// and knows neither shared terms, cues nor site triggers without a line.
-func needsVersion4(e history.Event) bool {
-	heldOnPort := e.Write != nil && e.Port != ""
-	isNewType := e.Type == leadership.SharedTermEvent || cue.Of(e) != ""
-	return heldOnPort || isNewType || waitsForAnyCall(e)
-}
-
-// waitsForAnyCall reports whether an event is that of a fault whose site trigger names no line.
-func waitsForAnyCall(e history.Event) bool {
-	if e.Moment == nil {
-		return false
+	if f.current.Request != nil {
+		f.current.Request.Events = digest(recorded.Events)
 	}
-	point, _ := faulttext.ParsePoint(e.Moment.Site) // A log trigger has none.
-	return point.Any != ""
+	recorded.Manifest = f.current
+	return f.write()
 }

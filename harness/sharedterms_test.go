@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
@@ -78,10 +77,6 @@ func TestTwoNodesLogOneTerm(t *testing.T) {
 					if strings.Contains(strings.Join(result.Warnings, " "), "elected leader for term 1") != test.warns {
 						t.Errorf("got the warnings %q", result.Warnings)
 					}
-				}
-				found := test.warns || test.anomaly != ""
-				if found != (stored.Manifest.Version == fileversion.EpisodesTrial) {
-					t.Errorf("the run has version %d", stored.Manifest.Version)
 				}
 
 				// A run of an earlier release has the same logs, but no such event.

@@ -249,7 +249,7 @@ func TestACorrectSystemPassesTheReadsOfItsReplicas(t *testing.T) {
 		if deleted := len(cuesOf(run, cue.Delete)) > 0; deleted != (trial.Deletes > 0) {
 			t.Errorf("%s: deletes during outages: %t", c.name, deleted)
 		}
-		if stored, err := history.ReadManifest(run.Dir); err != nil || stored.Version != fileversion.EpisodesTrial {
+		if stored, err := history.ReadManifest(run.Dir); err != nil || stored.Version != fileversion.Trial {
 			t.Errorf("%s: stored with version %d (%v)", c.name, stored.Version, err)
 		}
 	}

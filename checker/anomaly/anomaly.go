@@ -71,6 +71,10 @@ const (
 
 	// MessageStorm means that two simulated nodes exchanged messages without end.
 	MessageStorm Name = "message storm"
+	// NoFailover means that the majority served no update while a minority was away.
+	NoFailover Name = "no failover"
+	// Leak means that faults left goroutines or descriptors behind.
+	Leak Name = "leak"
 
 	// What only the nodes' own copies of a replicated log can show: which of Raft's
 	// properties was broken.
@@ -135,7 +139,7 @@ var All = slices.Concat([]Name{
 	OffsetWentBack, OffsetReused, AppendedTwice, Gap, PollSkipped, PollWentBack,
 	SplitDecision, DecisionReversed, ForcedCommit, NeedlessAbort, Undecided,
 }, ofKV, ofWatch, ofLease, ofIsolation, []Name{
-	NoRecovery, NoProgress, NodeCrashed, NoRestart, LogPattern, AssertionFailed, CheckFailed, MessageStorm,
+	NoRecovery, NoProgress, NoFailover, NodeCrashed, NoRestart, LogPattern, AssertionFailed, CheckFailed, MessageStorm, Leak,
 	ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety,
 	CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, MembersDiffer,
 })

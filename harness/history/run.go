@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/project"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
 	"github.com/rashomon-io/rashomon/internal/record/requested"
 )
 
@@ -30,6 +31,8 @@ type Manifest struct {
 	// Virtual says that times are: seconds passed as soon as nobody had anything to do.
 	Virtual bool  `json:"virtual,omitempty"`
 	Claim   Claim `json:"claim"`
+	// Defaults are the promises that the run made besides its claim.
+	Defaults defaults.Set `json:"defaults,omitempty"`
 	// Kinds are those of the workload's own.
 	Kinds Kinds `json:"kinds,omitempty"`
 	// Elected is a regular expression of the line by which a node logs that it leads from then

@@ -89,7 +89,7 @@ func safeName(name string) string {
 
 // WriteManifest writes trial.json, in the present Version. A run that needs a later version keeps that.
 func WriteManifest(dir string, m Manifest) error {
-	if m.Version != fileversion.SupervisedTrial && m.Version != fileversion.EpisodesTrial {
+	if m.Version < Version || m.Version > fileversion.Trial {
 		m.Version = Version
 	}
 	return WriteJSON(filepath.Join(dir, TrialFile), m)
@@ -134,8 +134,8 @@ func ReadManifest(dir string) (m Manifest, err error) {
 		return m, err
 	}
 	err = readFile(dir, TrialFile, func(r *os.File) error { return describeJSONError(json.NewDecoder(r).Decode(&m)) })
-	if err == nil && (m.Version < 1 || m.Version > fileversion.EpisodesTrial) {
-		err = fmt.Errorf("%s has format version %d; this build reads versions 1 to %d", dir, m.Version, fileversion.EpisodesTrial)
+	if err == nil && (m.Version < 1 || m.Version > fileversion.Trial) {
+		err = fmt.Errorf("%s has format version %d; this build reads versions 1 to %d", dir, m.Version, fileversion.Trial)
 	}
 	return m, err
 }

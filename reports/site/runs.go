@@ -158,7 +158,7 @@ func (s *Site) read(dir string) (run *history.Run, result checker.Result, err er
 	run = &history.Run{}
 	err = s.decode(path.Join(dir, history.TrialFile), func(in io.Reader) error {
 		text, err := io.ReadAll(io.LimitReader(in, maxManifest))
-		if err = cmp.Or(err, fileversion.Check(text, fileversion.EpisodesTrial)); err != nil {
+		if err = cmp.Or(err, fileversion.Check(text, fileversion.Trial)); err != nil {
 			return err
 		}
 		return json.Unmarshal(text, &run.Manifest)

@@ -116,7 +116,7 @@ func TestLostReplyOnOnePort(t *testing.T) {
 		for port, want := range map[string]checker.Conformance{"main": checker.AsClaimed, storePort: checker.NotAsClaimed} {
 			trial := lossyTrial(t, world, system, "lostreply:reset:every=100ms:port="+port)
 			recorded, _ := run(t, trial, want)
-			if stored, err := history.ReadManifest(recorded.Dir); err != nil || stored.Version != fileversion.EpisodesTrial {
+			if stored, err := history.ReadManifest(recorded.Dir); err != nil || stored.Version != fileversion.Trial {
 				t.Errorf("the run has version %d (%v)", stored.Version, err)
 			}
 			replay, err := nemesis.Replay(recorded.Events)

@@ -84,7 +84,7 @@ func TestSupervisedServersComeBack(t *testing.T) {
 		if text := summary.Of(recorded, result).ForTest(); !strings.Contains(text, want) {
 			t.Errorf("want %q in:\n%s", want, text)
 		}
-		if stored, err := history.ReadManifest(recorded.Dir); err != nil || stored.Version != fileversion.SupervisedTrial {
+		if stored, err := history.ReadManifest(recorded.Dir); err != nil || stored.Version != fileversion.Trial {
 			t.Errorf("trial.json has version %d, which earlier releases would misread (%v)", stored.Version, err)
 		}
 	})

@@ -16,19 +16,16 @@ import (
 
 // The format versions that this build writes. It also reads all earlier ones.
 const (
-	Run = 2 // trial.json, history.jsonl, nemesis.jsonl and replica logs
-	// SupervisedTrial is that of trial.json if release 0.6.0 would misread the run; docs/reference/formats.md lists the cases.
-	SupervisedTrial = 3
-	// EpisodesTrial is that of trial.json if release 0.7.0 would misread the events: those of episodes and other cues,
-	// of a term that several nodes have won, of a write that was held on one port, and of a site trigger without a line.
-	EpisodesTrial = 4
-	Result        = 1
-	Comparison    = 1
-	Textbook      = 1
-	Probes        = 1
-	Coverage      = 1
-	Sites         = 1
-	Seed          = 1 // the seed.json of a failure that hunt.Check saved
+	Run = 2 // history.jsonl, nemesis.jsonl and replica logs
+	// Trial is that of trial.json. Since version 5, it lists the default promises of its run.
+	Trial      = 5
+	Result     = 1
+	Comparison = 1
+	Textbook   = 1
+	Probes     = 1
+	Coverage   = 1
+	Sites      = 1
+	Seed       = 1 // the seed.json of a failure that hunt.Check saved
 
 	Trace       = 1
 	Explanation = 1
@@ -39,7 +36,7 @@ const (
 
 // newest maps the name of each versioned JSON file to its current version.
 var newest = map[string]int{
-	"trial.json": EpisodesTrial, "result.json": Result, "comparison.json": Comparison, "textbook.json": Textbook,
+	"trial.json": Trial, "result.json": Result, "comparison.json": Comparison, "textbook.json": Textbook,
 	"probes.json": Probes, "seed.json": Seed, "trace.json": Trace, "explanation.json": Explanation, "neighbours.json": Neighbours,
 	"cause.json": Cause,
 }

@@ -110,6 +110,8 @@ var anomalies = map[string]map[anomaly.Name]string{
 		anomaly.NoProgress:      "in a liveness check, a healthy majority served no reads or no updates within the recovery timeout; or a running node stopped answering, although the claim is that every node answers",
 		anomaly.NoRecovery:      "after all faults were healed, the cluster served no reads or no updates within the recovery timeout, or a node that had served before no longer did",
 		anomaly.MessageStorm:    "two simulated nodes exchanged millions of packets or gigabytes without a break, which ended the trial",
+		anomaly.NoFailover:      "while a minority was cut off, paused or down, the other nodes served no update for the failover timeout",
+		anomaly.Leak:            "faults left goroutines or descriptors behind in a simulated Go package",
 		anomaly.NodeCrashed:     "a node exited unexpectedly after the cluster was ready",
 		anomaly.NoRestart:       "a node exited after a power loss, before it had served a request again",
 		anomaly.LogPattern:      "a node logged a panic, a fatal error, a data race, or a line that the target forbids",

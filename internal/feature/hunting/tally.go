@@ -19,7 +19,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/findings"
@@ -112,9 +111,7 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 		return "", run.NoManifest
 	}
 	t.Trials++
-	if manifest.Version >= fileversion.EpisodesTrial { // Other runs are not worth reading.
-		t.episodes.add(run.Dir, run.Trial.Seed)
-	}
+	t.episodes.add(run.Dir, run.Trial.Seed)
 	t.code.AddTrial(filepath.Join(run.Dir, history.LogsDir))
 	violations := run.Result.Foremost(manifest.Claim)
 	unexpected := run.Result.Unexpected(manifest.Claim)
