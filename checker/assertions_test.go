@@ -18,8 +18,8 @@ func TestDiskErrorsExcuseOnlyAntithesisAssertions(t *testing.T) {
 			Probes:   &history.Probes{Assertions: []history.Assertion{{Kind: history.Always, Name: "m", Failed: 1, Node: "n1", Location: c.location}}},
 		}
 		result := checker.Check(t.Context(), run, checker.Register, checker.Options{})
-		if len(result.Violations) != c.violations || c.violations == 0 && len(result.Warnings) == 0 {
-			t.Errorf("%+v: got %+v and %q", c, result.Violations, result.Warnings)
+		if len(result.Violations) != c.violations || c.violations == 0 && len(result.Notes) == 0 {
+			t.Errorf("%+v: got %+v and %q", c, result.Violations, result.Notes)
 		}
 	}
 }

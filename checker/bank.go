@@ -31,7 +31,7 @@ func (r *Result) bankIsolation(level string) weaker.Finding {
 	case r.KeysUnknown > 0 || r.Verdict == Unknown:
 		return weaker.Finding{Undecided: cmp.Or(r.Reason, weaker.NoVerdict)}
 	case !r.Bank.Ordered:
-		return weaker.Finding{Warning: "A bank tests isolation only by its totals and balances; the list-append workload finds more anomalies."}
+		return weaker.Finding{Note: "A bank tests isolation only by its totals and balances; the list-append workload finds more anomalies."}
 	}
 	return weaker.Finding{}
 }

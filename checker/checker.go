@@ -148,7 +148,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	}
 	if options.Drawing != "" && ctx.Err() == nil { // else that of an older check is worth more
 		if err := model.draw(run, result.Foremost(run.Manifest.Claim), options.Drawing); err != nil {
-			result.Warnings = append(result.Warnings, fmt.Sprintf("Could not write the Porcupine visualization: %v.", err))
+			result.Notes = append(result.Notes, fmt.Sprintf("Could not write the Porcupine visualization: %v.", err))
 		}
 	}
 	promises := result.promised(run, load, claim, findings, data, gaps, driven)
@@ -168,7 +168,7 @@ func (r *Result) judgeEffort(run *history.Run, broken bool) {
 	if effort := trial.EffortOf(run.Manifest); effort != nil {
 		clients, runs := driverrun.Separate(run)
 		vacuous, caveats := effort(run, runs)
-		r.Caveats = append(r.Caveats, caveats...)
+		r.NotTested = append(r.NotTested, caveats...)
 		if !broken {
 			r.Vacuous = vacuous
 		}
@@ -179,7 +179,7 @@ func (r *Result) judgeEffort(run *history.Run, broken bool) {
 		r.Vacuous = trial.Vacuous(run, r.Statistics)
 	}
 	if !broken && r.Statistics.OK > 0 {
-		r.Caveats = append(r.Caveats, trial.Untested(run, r.Statistics, r.Counter)...)
+		r.NotTested = append(r.NotTested, trial.Untested(run, r.Statistics, r.Counter)...)
 	}
 	if run.IsTrial() {
 		r.addCoverage(run, broken)
@@ -188,7 +188,7 @@ func (r *Result) judgeEffort(run *history.Run, broken bool) {
 
 // addCoverage adds the evidence that a trial's faults reached the system.
 func (r *Result) addCoverage(run *history.Run, broken bool) {
-	r.Caveats = append(trial.Caveats(run, r.Statistics, r.firstLoss()), r.Caveats...)
+	r.NotTested = append(trial.NotTested(run, r.Statistics, r.firstLoss()), r.NotTested...)
 	r.Coverage = append(trial.Coverage(run, r.Statistics, r.firstLoss()), sometimesCoverage(r.Assertions)...)
 	vacuous, warnings := trial.Unreached(run, r.firstLoss())
 	vacuous = cmp.Or(vacuous, trial.UntestedFailover(run, r.Statistics))
@@ -199,7 +199,7 @@ func (r *Result) addCoverage(run *history.Run, broken bool) {
 	default:
 		r.Vacuous = vacuous
 	}
-	r.Warnings = append(warnings, r.Warnings...)
+	r.Notes = append(warnings, r.Notes...)
 }
 
 // unpacked is the run with all its operations.
@@ -348,7 +348,7 @@ func (r *Result) judgeTrial(run *history.Run, found trial.Findings) trial.Gaps {
 	r.Uncovered = found.Uncovered
 	r.NoFailover = found.NoFailover()
 	r.leave(found.Gaps.All()...)
-	r.Warnings = append(r.Warnings, found.Warnings(run, r.Statistics)...)
+	r.Notes = append(r.Notes, found.Notes(run, r.Statistics)...)
 	r.checkProbes(run)
 	r.checkSharedTerms(run)
 	return found.Gaps

@@ -102,7 +102,7 @@ func TestPartlyStoppedNodeMayAnswer(t *testing.T) {
 		}
 		result := Check(t.Context(), run, Register, Options{})
 		if result.AsClaimed != AsClaimed || result.Promises.find(claims.TrueAnswers) != nil {
-			t.Errorf("%s: %s, %q", partly.Family, result.Why(), result.Warnings)
+			t.Errorf("%s: %s, %q", partly.Family, result.Why(), result.Notes)
 		}
 	}
 }

@@ -14,7 +14,7 @@ func TestUnknownConflictsNameTheirAnswer(t *testing.T) {
 	for text, warns := range map[string]bool{opclass.Conflict + "HTTP status 409": true, "timeout": false} {
 		run := script.Parse(t, "p1 n1 write x 1 [1,2] ok\np2 n2 cas x 2 3 [3,4] info")
 		run.Manifest.Version, run.History.Operations[1].Error = 2, text
-		got := Check(t.Context(), run, Register, Options{}).Warnings
+		got := Check(t.Context(), run, Register, Options{}).Notes
 		if slices.ContainsFunc(got, func(warning string) bool { return strings.Contains(warning, want) }) != warns {
 			t.Errorf("%s: got the warnings %q", text, got)
 		}

@@ -18,7 +18,7 @@ func TestUnreachableFaultsAndViolations(t *testing.T) {
 		run.Manifest.Version, run.Manifest.Nemesis, run.Manifest.Claim.Expect = history.Version, "partition", expect
 		run.Events = append(run.Events, history.Event{Time: 400 * time.Second, Type: history.Coverage, Activity: &history.Activity{Bypass: "n1>n2"}})
 		result := Check(t.Context(), run, Register, Options{})
-		if said := result.Vacuous + strings.Join(result.Warnings, ""); result.Verdict != Invalid || result.AsClaimed != want || !strings.Contains(said, "could not reach") {
+		if said := result.Vacuous + strings.Join(result.Notes, ""); result.Verdict != Invalid || result.AsClaimed != want || !strings.Contains(said, "could not reach") {
 			t.Errorf("%s with %q, want %s", result.Judgement(), said, want)
 		}
 	}
@@ -115,9 +115,9 @@ func TestRefusedClock(t *testing.T) {
 				history.Event{Time: 400 * time.Second, Type: kind, Fault: 9, Family: "clock", Shape: "one", Reason: "n1 is a 32-bit program: unsupported operation"},
 				history.Event{Time: 400 * time.Second, Type: history.Coverage})
 			result := Check(t.Context(), run, Register, Options{})
-			warned := strings.Contains(strings.Join(result.Warnings, ""), "clock faults could not reach")
+			warned := strings.Contains(strings.Join(result.Notes, ""), "clock faults could not reach")
 			if strings.Contains(result.Vacuous, "n1 is a 32-bit program.") != vacuous || warned == vacuous {
-				t.Errorf("%s, %s: vacuous %q, warnings %q", kind, nemesis, result.Vacuous, result.Warnings)
+				t.Errorf("%s, %s: vacuous %q, warnings %q", kind, nemesis, result.Vacuous, result.Notes)
 			}
 		}
 	}
@@ -131,8 +131,8 @@ func TestPowerLossInMemory(t *testing.T) {
 		run.Events = slices.Insert(run.Events, 0, history.Event{Time: 99 * time.Second, Type: history.Inject, Fault: 1, Family: "powerloss", Nodes: []string{"n1"}})
 		run.Events = append(run.Events, history.Event{Time: 400 * time.Second, Type: history.Coverage, Activity: &history.Activity{Counts: map[history.Counter]int64{history.DiskWrites: 0}}})
 		result := Check(t.Context(), run, Register, Options{})
-		if result.Coverage[0].Reach != want || (len(result.Caveats) == 0) != (want == counts.Reached) {
-			t.Errorf("want %s, got %+v and the caveats %q", want, result.Coverage, result.Caveats)
+		if result.Coverage[0].Reach != want || (len(result.NotTested) == 0) != (want == counts.Reached) {
+			t.Errorf("want %s, got %+v and the caveats %q", want, result.Coverage, result.NotTested)
 		}
 	}
 }

@@ -58,8 +58,8 @@ func TestWhenDivergenceFails(t *testing.T) {
 		"allowed by name":     {shown, history.Claim{Expect: []string{"stale read", "replica diverged"}}, AsClaimed, false},
 	} {
 		r := checkScript(t, Set, c.history, c.claim)
-		if r.AsClaimed != c.want || (len(r.Warnings) > 0) != c.warns || !maps.Equal(r.Diverged, map[string]int{"n2": 1}) || r.LostCommits.Possible > 0 {
-			t.Errorf("%s: %s, want %s; diverged %v, lost %v, warnings %q", name, r.AsClaimed, c.want, r.Diverged, r.LostCommits, r.Warnings)
+		if r.AsClaimed != c.want || (len(r.Notes) > 0) != c.warns || !maps.Equal(r.Diverged, map[string]int{"n2": 1}) || r.LostCommits.Possible > 0 {
+			t.Errorf("%s: %s, want %s; diverged %v, lost %v, warnings %q", name, r.AsClaimed, c.want, r.Diverged, r.LostCommits, r.Notes)
 		}
 	}
 }
@@ -104,8 +104,8 @@ func TestWarningOfNearlyTotalLoss(t *testing.T) {
 	increments := strings.Repeat("p1 n1 increment c 1 [1,1] ok;", 20) + "partition n1 from 10 to 30; p1 n1 increment c 1 [40,41] ok; final at 90;"
 	for left, want := range map[string]string{"1": "the system lost 19 of the 20 updates that it held at 30.000 s", "15": ""} {
 		r := checkScript(t, Counter, increments+"p1 n1 read c -> "+left+" [91,92] ok", history.Claim{Expect: []string{"lost commit"}})
-		if got, _, _ := strings.Cut(strings.Join(r.Warnings, ""), ";"); r.AsClaimed != AsClaimed || got != want {
-			t.Errorf("%s left: %s, %q", left, r.AsClaimed, r.Warnings)
+		if got, _, _ := strings.Cut(strings.Join(r.Notes, ""), ";"); r.AsClaimed != AsClaimed || got != want {
+			t.Errorf("%s left: %s, %q", left, r.AsClaimed, r.Notes)
 		}
 	}
 }
@@ -200,8 +200,8 @@ func TestWarningOfLossBeforeAnyFault(t *testing.T) {
 	const lost = "p1 n1 add s 1 [1,2] ok; partition n1 from 10 to 30; final at 90; p1 n1 read-all s [91,92] ok;"
 	for early, warns := range map[string]bool{"p1 n1 read-all s [5,6] ok": true, "p1 n1 read-all s -> 1 [5,6] ok": false} {
 		r := checkScript(t, Set, lost+early, history.Claim{Expect: []string{"lost commit"}})
-		if r.AsClaimed != AsClaimed || strings.Contains(strings.Join(r.Warnings, ""), "before any fault") != warns {
-			t.Errorf("%s: %s, %q", early, r.AsClaimed, r.Warnings)
+		if r.AsClaimed != AsClaimed || strings.Contains(strings.Join(r.Notes, ""), "before any fault") != warns {
+			t.Errorf("%s: %s, %q", early, r.AsClaimed, r.Notes)
 		}
 	}
 }
@@ -235,8 +235,8 @@ func TestGuaranteesOfSetsAndCounters(t *testing.T) {
 
 func TestUncheckedPromisesAreReported(t *testing.T) {
 	r := checkScript(t, Lock, "p1 n1 acquire l [0,1] ok; p1 n1 release l [2,3] ok", guaranteeing("linearizable", "read your writes"))
-	if r.AsClaimed != AsClaimed || !strings.Contains(r.Caveats.String(), "read your writes") {
-		t.Errorf("a guarantee of another workload: %s, %q", r.AsClaimed, r.Caveats)
+	if r.AsClaimed != AsClaimed || !strings.Contains(r.NotTested.String(), "read your writes") {
+		t.Errorf("a guarantee of another workload: %s, %q", r.AsClaimed, r.NotTested)
 	}
 	const missed = "p1 n1 write x 1 [0,1] ok; p2 n2 read x [2,3] ok;"
 	claim := history.Claim{Allow: []string{"stale read"}, Forbid: []string{"lost commit"}}

@@ -89,8 +89,8 @@ func TestDrawingIsBounded(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "porcupine.html")
 		run := script.Parse(t, test.history+"p207 n2 read x -> 1 [1000,1001] ok")
 		result := Check(t.Context(), run, ModelOf("mine", test.model), Options{Drawing: path})
-		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) || result.Verdict != Invalid || (len(result.Warnings) > 0) != test.warned {
-			t.Errorf("%s, warnings %q, file: %v", result.Verdict, result.Warnings, err)
+		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) || result.Verdict != Invalid || (len(result.Notes) > 0) != test.warned {
+			t.Errorf("%s, warnings %q, file: %v", result.Verdict, result.Notes, err)
 		}
 	}
 }

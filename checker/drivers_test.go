@@ -116,8 +116,8 @@ func TestLoadInTheBackground(t *testing.T) {
 			},
 		}
 		got := checker.Check(t.Context(), run, checker.Register, checker.Options{})
-		if got.AsClaimed != want || !strings.Contains(got.Caveats.String(), "may have stalled") {
-			t.Errorf("it ends at %v: got %v with the caveats %q, want %v: %s", ends, got.AsClaimed, got.Caveats, want, got.Why())
+		if got.AsClaimed != want || !strings.Contains(got.NotTested.String(), "may have stalled") {
+			t.Errorf("it ends at %v: got %v with the caveats %q, want %v: %s", ends, got.AsClaimed, got.NotTested, want, got.Why())
 		}
 	}
 }

@@ -42,7 +42,7 @@ func checkCases(t *testing.T, claim history.Claim, cases map[string]verdictCase)
 	t.Helper()
 	for name, c := range cases {
 		r := checkScript(t, c.model, c.history, claim, c.events...)
-		said := r.Why() + "\n" + r.Caveats.String()
+		said := r.Why() + "\n" + r.NotTested.String()
 		for _, v := range r.Foremost(claim) {
 			said += "\n" + v.Sentence
 		}

@@ -40,7 +40,7 @@ func TestFailoverIsTrackedByFamily(t *testing.T) {
 		events = append(append(events, c.during...), history.Event{Time: 61*s + s/2, Type: history.Heal, Fault: 2, Family: "partition", Leader: "n2"})
 		run.Events = append(events, run.Events...)
 		result := Check(t.Context(), run, Register, Options{})
-		if said := result.Caveats.String() + result.Why(); result.AsClaimed != c.want || !strings.Contains(said, c.text) || (said == "") != (c.text == "") {
+		if said := result.NotTested.String() + result.Why(); result.AsClaimed != c.want || !strings.Contains(said, c.text) || (said == "") != (c.text == "") {
 			t.Errorf("%s: %s, with %q; want %s, with %q", name, result.AsClaimed, said, c.want, c.text)
 		}
 	}

@@ -68,11 +68,11 @@ func (r *Result) addGuarantees(claim policy.Policy, findings []weaker.Finding) {
 			Guarantee: g.Text, Verdict: guarantees.Verdict(verdict), Reason: reason,
 			Unexercised: f.IsUnexercised(), Evidence: f.Evidence, Detail: f.Detail, Violation: f.Violation,
 		})
-		if f.Caveat.Text != "" && !slices.Contains(r.Caveats, f.Caveat) {
-			r.Caveats = append(r.Caveats, f.Caveat)
+		if f.Untested.Text != "" && !slices.Contains(r.NotTested, f.Untested) {
+			r.NotTested = append(r.NotTested, f.Untested)
 		}
-		if f.Warning != "" && !slices.Contains(r.Warnings, f.Warning) {
-			r.Warnings = append(r.Warnings, f.Warning)
+		if f.Note != "" && !slices.Contains(r.Notes, f.Note) {
+			r.Notes = append(r.Notes, f.Note)
 		}
 	}
 }

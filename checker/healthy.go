@@ -19,7 +19,7 @@ func (m Model) checkHealthy(ctx context.Context, run *history.Run, claim history
 	options.Drawing = ""
 	found, missing := healthyCheck{m.withoutFunctions(), options, claim}.both(ctx, run)
 	if missing != "" {
-		found.Caveat.Text = fmt.Sprintf("%q was checked only before the first fault, because %s", history.LinearizableWhenHealthy, missing)
+		found.Untested.Text = fmt.Sprintf("%q was checked only before the first fault, because %s", history.LinearizableWhenHealthy, missing)
 	}
 	return found
 }

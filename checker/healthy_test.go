@@ -50,7 +50,7 @@ func TestLinearizableWhenHealthy(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			result := checkWithWitnesses(t, withHealthyPhase(bare(t, c.history)), c.model)
-			says := result.Caveats.String()
+			says := result.NotTested.String()
 			if v := result.Guarantees[0].Violation; v != nil {
 				says = v.Sentence
 			}

@@ -30,7 +30,7 @@ func kvModel(row *modeltable.Model, watches bool) Model {
 		judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 			report := keyvalues.Decide(ctx, run, options.Budget.court(), watches)
 			result.take(report.Answer)
-			result.Caveats = report.Caveats
+			result.NotTested = report.NotTested
 			if result.Verdict != Unknown {
 				result.leave(report.Gaps...)
 			}
@@ -49,7 +49,7 @@ var Lease = Model{
 		result.take(answer)
 		result.leave(gaps...)
 		if policy.Of(run.Manifest.Claim).Allows(anomaly.StaleRead) {
-			result.Caveats = counts.Caveats{{Text: "reads may be stale, so during faults only a refused renewal can show an early expiry"}}
+			result.NotTested = counts.NotTested{{Text: "reads may be stale, so during faults only a refused renewal can show an early expiry"}}
 		}
 	},
 }

@@ -87,7 +87,7 @@ var Set = Model{
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, set := sets.Decide(ctx, run, options.Budget.court())
-		result.Warnings = append(result.Warnings, sets.Repeats(run, answer)...)
+		result.Notes = append(result.Notes, sets.Repeats(run, answer)...)
 		result.take(answer)
 		result.Set = set
 	},
@@ -197,7 +197,7 @@ func lockModel(reentrant bool) Model {
 		judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 			answer, lock := locks.Decide(ctx, run, options.Budget.court(), reentrant)
 			result.take(answer)
-			result.Warnings = append(result.Warnings, locks.SuggestLease(run, answer.Violations)...)
+			result.Notes = append(result.Notes, locks.SuggestLease(run, answer.Violations)...)
 			result.Lock = lock
 		},
 	}

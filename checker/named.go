@@ -96,7 +96,7 @@ var EventualSet = Model{
 	engines: []Engine{Polynomial},
 	judge: func(ctx context.Context, run *history.Run, options Options, result *draft) {
 		answer, set := eventual.Sets(ctx, run, options.Budget.court())
-		result.Warnings = append(result.Warnings, sets.Repeats(run, answer)...)
+		result.Notes = append(result.Notes, sets.Repeats(run, answer)...)
 		result.take(answer)
 		result.Set = set
 	},
@@ -154,7 +154,7 @@ var Kafka = Model{
 			return o.Kind == history.SendPoll || o.Kind == history.Poll && o.Outcome != history.OK && !o.Output.IsNone()
 		}
 		if slices.ContainsFunc(run.History.Operations, transactional) {
-			result.Warnings = append(result.Warnings, "Not checked, because Kafka does not promise them: that transactions' sends do not interleave (G0, and G1c through write order), and that an abort rewinds the consumer.")
+			result.Notes = append(result.Notes, "Not checked, because Kafka does not promise them: that transactions' sends do not interleave (G0, and G1c through write order), and that an abort rewinds the consumer.")
 		}
 	},
 }
@@ -184,7 +184,7 @@ func readBack(strict, relaxed Model) Model {
 			other := newDraft()
 			relaxed.decide(ctx, run, options, &other)
 			if other.Verdict == Valid {
-				result.Warnings = append(result.Warnings, fmt.Sprintf("The history is not linearizable, but its last reads are right; if the system promises only %s, use --model %s.", eventualConsistency, relaxed))
+				result.Notes = append(result.Notes, fmt.Sprintf("The history is not linearizable, but its last reads are right; if the system promises only %s, use --model %s.", eventualConsistency, relaxed))
 			}
 		}
 	}

@@ -23,7 +23,7 @@ func bare(t *testing.T, text string) *history.Run {
 }
 
 func explanation(r Result) string {
-	text := r.Reason + strings.Join(r.Warnings, " ")
+	text := r.Reason + strings.Join(r.Notes, " ")
 	for _, v := range r.Violations {
 		text += " " + string(v.Anomaly) + ": " + v.Sentence
 	}

@@ -72,8 +72,8 @@ func TestLockThatOutlivesItsLease(t *testing.T) {
 		"p2 n2 acquire l [5,6] info; partition n2 from 4 to 19": false,
 	} {
 		r := checkGuarantee(t, Lock, "lock lease of 2s", granted+between+refused)
-		if slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.Contains(w, "locks expire") }) != warns {
-			t.Errorf("%q: got the warnings %q", between, r.Warnings)
+		if slices.ContainsFunc(r.Notes, func(w string) bool { return strings.Contains(w, "locks expire") }) != warns {
+			t.Errorf("%q: got the warnings %q", between, r.Notes)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func (r *Result) checkSharedTerms(run *history.Run) {
 		return
 	}
 	violations, warnings := trial.CheckSharedTerms(run)
-	r.Warnings = append(r.Warnings, warnings...)
+	r.Notes = append(r.Notes, warnings...)
 	if len(violations) > 0 {
 		r.Verdict = Invalid
 		r.Violations = append(r.Violations, violations...)
@@ -34,7 +34,7 @@ func (r *Result) checkProbes(run *history.Run) {
 	found := trial.CheckProbes(run)
 	r.Probes = found.Summary
 	r.leave(found.Gaps...)
-	r.Warnings = append(r.Warnings, found.Warnings...)
+	r.Notes = append(r.Notes, found.Notes...)
 	if reasons := run.Probes.AssertionErrors; len(reasons) > 0 {
 		r.leave("Some assertions could not be read: " + sentence.OneLine(strings.Join(reasons, "; ")) + ".")
 	}
@@ -44,7 +44,7 @@ func (r *Result) checkProbes(run *history.Run) {
 		case a.Kind != history.Always || a.Failed == 0:
 		case (a.Location != "" || a.Unlocated) && slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Type == history.Inject && e.Of().Exits }):
 			// Servers use the SDK to assert that their disk works.
-			r.Warnings = append(r.Warnings, failedAssertion(run, a).Sentence+" That is no violation, because a disk had errors or was damaged in this run.")
+			r.Notes = append(r.Notes, failedAssertion(run, a).Sentence+" That is no violation, because a disk had errors or was damaged in this run.")
 		default:
 			found.Violations = append(found.Violations, failedAssertion(run, a))
 		}

@@ -126,17 +126,14 @@ type Result struct {
 	Promises Promises `json:"promises,omitempty"`
 	// Guarantees are those that the claim names, in its order, with what was found of each.
 	Guarantees []guarantees.Result `json:"guarantees,omitempty"`
-	// Caveats are what the trial was asked to test and did not, such as a fault family that was
-	// skipped. They change no verdict.
-	Caveats counts.Caveats `json:"caveats,omitempty"`
+	// NotTested is what the run left out, although it could have been tested. None of it is a promise.
+	NotTested counts.NotTested `json:"not_tested,omitempty"`
 	// NoFailover is the longest time in which a minority was cut off, paused or down, and the other nodes served no update
 	// for the whole failover timeout. It is zero if there was none, or the target declares that it has no failover. It
 	// changes no verdict, because a fixed primary may be intended.
 	NoFailover statistics.Outage `json:"no_failover,omitzero"`
-	// Warnings are sentences on what makes the run worth less than it seems, but
-	// changes no verdict: a fault that was too short to matter, a node that did not
-	// serve again.
-	Warnings []string `json:"warnings,omitempty"`
+	// Notes are sentences on how the run went. They say nothing against the system.
+	Notes []string `json:"notes,omitempty"`
 	// Model is what the history was held against: "register", "set", ….
 	Model string        `json:"model"`
 	Took  time.Duration `json:"took_ns"`

@@ -72,8 +72,8 @@ func TestStallsAreReported(t *testing.T) {
 		history.Event{Time: 164 * time.Second, Type: history.Stall, Took: 300 * time.Millisecond})
 	result := Check(t.Context(), run, Register, Options{})
 	const want = "stalled for 0.900 s, until 163.000 s, and had 1 shorter stall."
-	if !strings.Contains(strings.Join(result.Warnings, " "), want) || result.AsClaimed != AsClaimed {
-		t.Errorf("%s with the warnings %q, want %q", result.AsClaimed, result.Warnings, want)
+	if !strings.Contains(strings.Join(result.Notes, " "), want) || result.AsClaimed != AsClaimed {
+		t.Errorf("%s with the warnings %q, want %q", result.AsClaimed, result.Notes, want)
 	}
 }
 

@@ -284,8 +284,8 @@ func TestFewAnswersDuringTheFaults(t *testing.T) {
 			}
 			run := script.Parse(t, text+"p1 n2 read x -> 12 [310,311] ok\n faults at 100\n recovery at 150\n final at 300\n done at 400\n")
 			run.Manifest.Version = history.Version
-			if result := Check(t.Context(), run, Register, Options{}); result.Verdict != Valid || !slices.Equal(result.Warnings, test.want) {
-				t.Errorf("%s, warns %q, want %q", result.Verdict, result.Warnings, test.want)
+			if result := Check(t.Context(), run, Register, Options{}); result.Verdict != Valid || !slices.Equal(result.Notes, test.want) {
+				t.Errorf("%s, warns %q, want %q", result.Verdict, result.Notes, test.want)
 			}
 		})
 	}
@@ -296,8 +296,8 @@ func TestWhatNeverCame(t *testing.T) {
 	run.Manifest.Version = history.Version
 	run.Manifest.Kinds = history.Kinds{history.Read: {Reads: true}, "pop": {Updates: true}}
 	result := Check(t.Context(), run, Register, Options{})
-	if want := []string{`The workload declares "pop" operations, but none was invoked.`}; !slices.Equal(result.Warnings, want) || result.Verdict != Valid {
-		t.Errorf("%s, warns %q, want %q", result.Verdict, result.Warnings, want)
+	if want := []string{`The workload declares "pop" operations, but none was invoked.`}; !slices.Equal(result.Notes, want) || result.Verdict != Valid {
+		t.Errorf("%s, warns %q, want %q", result.Verdict, result.Notes, want)
 	}
 }
 
@@ -321,8 +321,8 @@ func TestFaultsTooShort(t *testing.T) {
 			}, run.Events...)
 			result := Check(t.Context(), run, Register, Options{})
 			want := "During 1 fault on the leader (longest: 2.000 s), no other node became leader. If this system elects leaders, the faults were too short: a failover needs a run without fixed timing, or a longer one with an interval of 8s (--interval, Schedule.Interval)."
-			if test.warns != (len(result.Warnings) == 1 && result.Warnings[0] == want) || len(result.Warnings) > 1 {
-				t.Errorf("warns %q", result.Warnings)
+			if test.warns != (len(result.Notes) == 1 && result.Notes[0] == want) || len(result.Notes) > 1 {
+				t.Errorf("warns %q", result.Notes)
 			}
 			if result.AsClaimed == Undecided {
 				t.Errorf("a warning changed the verdict: %s", result.Reason)
@@ -369,8 +369,8 @@ func TestBypassedPartitions(t *testing.T) {
 			run.Events = append(run.Events, history.Event{Time: 399 * time.Second, Type: history.Unlinked, Reason: "n1 was connected to n2", Links: test.links})
 			result := Check(t.Context(), run, Register, Options{})
 			if test.vacuous != strings.Contains(result.Vacuous, "did not separate any nodes: n1 was connected to n2") ||
-				test.vacuous == slices.ContainsFunc(result.Warnings, func(w string) bool { return strings.Contains(w, "did not separate all nodes: n1 was connected to n2") }) {
-				t.Errorf("vacuous %q, warnings %q, %s %s", result.Vacuous, result.Warnings, result.Verdict, result.Reason)
+				test.vacuous == slices.ContainsFunc(result.Notes, func(w string) bool { return strings.Contains(w, "did not separate all nodes: n1 was connected to n2") }) {
+				t.Errorf("vacuous %q, warnings %q, %s %s", result.Vacuous, result.Notes, result.Verdict, result.Reason)
 			}
 		})
 	}

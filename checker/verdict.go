@@ -235,10 +235,10 @@ func (d dataCheck) promises(run *history.Run, claim policy.Policy, unread string
 func (r *Result) flagPromises() {
 	for _, p := range slices.Backward(r.Promises) {
 		if p.Named && p.Status == NotChecked {
-			r.Caveats = slices.Insert(r.Caveats, 0, counts.Caveat{Text: claims.Unchecked, Feature: p.Name})
+			r.NotTested = slices.Insert(r.NotTested, 0, counts.Untested{Text: claims.Unchecked, Feature: p.Name})
 		}
 		if !p.Required && p.Status == Broken && !claims.IsKnown(p.Name) {
-			r.Warnings = slices.Insert(r.Warnings, 0, p.Detail)
+			r.Notes = slices.Insert(r.Notes, 0, p.Detail)
 		}
 	}
 }

@@ -113,9 +113,9 @@ func TestCoverage(t *testing.T) {
 			if i < 0 || result.Coverage[i].Reach != test.reach || test.counter != "" && result.Coverage[i].Counts[test.counter] <= 0 {
 				t.Errorf("coverage %+v, want %s to be %q with %q counted", result.Coverage, test.family, test.reach, test.counter)
 			}
-			warned := slices.ContainsFunc(result.Warnings, func(w string) bool { return strings.Contains(w, test.family+" faults could not reach") })
+			warned := slices.ContainsFunc(result.Notes, func(w string) bool { return strings.Contains(w, test.family+" faults could not reach") })
 			if warned != (test.reach == counts.Unreachable && test.vacuous == "") {
-				t.Errorf("warnings %q", result.Warnings)
+				t.Errorf("warnings %q", result.Notes)
 			}
 		})
 	}

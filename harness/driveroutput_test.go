@@ -43,8 +43,8 @@ func TestLongOutputOfDrivers(t *testing.T) {
 				if got := outcomeOf(result, err); !strings.HasPrefix(got, c.want) {
 					t.Fatalf("got %q, want %q", got, c.want)
 				}
-				if warned := strings.Contains(fmt.Sprint(result.Warnings), "not saved in full"); warned != (c.maxMiB > 0) {
-					t.Errorf("the warnings are %q", result.Warnings)
+				if warned := strings.Contains(fmt.Sprint(result.Notes), "not saved in full"); warned != (c.maxMiB > 0) {
+					t.Errorf("the warnings are %q", result.Notes)
 				}
 				if saved := bytesIn(t, filepath.Join(run.Dir, "logs", "drivers")); saved > c.maxMiB<<20 {
 					t.Errorf("%d bytes were saved, want at most %d MiB", saved, c.maxMiB)

@@ -120,7 +120,7 @@ func TestALoadThatTheCheckBreaksGetsAWarning(t *testing.T) {
 			return nil
 		}
 		_, result, err := drive(t, drivers.Plan{Load: loadOf(load), Check: checkOf(check)}, nil)
-		got := outcomeOf(result, err) + fmt.Sprint(result.Warnings)
+		got := outcomeOf(result, err) + fmt.Sprint(result.Notes)
 		if !strings.HasPrefix(got, string(checker.AsClaimed)) || !strings.Contains(got, "n2 may not have recovered") {
 			t.Errorf("got %q", got)
 		}

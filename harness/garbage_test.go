@@ -37,7 +37,7 @@ func runWithoutCollector(t *testing.T, memoryLimit int64, duration time.Duration
 	if percent := debug.SetGCPercent(-1); percent != -1 {
 		t.Errorf("the trial left GOGC at %d", percent)
 	}
-	return []string{result.Caveats.String()}
+	return []string{result.NotTested.String()}
 }
 
 func TestUnscheduledCollectionIsReported(t *testing.T) {

@@ -136,8 +136,8 @@ func TestPassSaysWhatFailoverWasNotTested(t *testing.T) {
 		"no knowledge":   {func(trial *harness.Trial) { trial.Target.Leader = nil }, "", 65 * time.Second},
 	} {
 		recorded, result := runPrimary(t, &primarySystem{}, c.change)
-		ofFailover := func(caveat counts.Caveat) bool { return strings.Contains(caveat.Text, "failover") }
-		caveats := counts.Caveats(xslices.Filter(result.Caveats, ofFailover)).String()
+		ofFailover := func(caveat counts.Untested) bool { return strings.Contains(caveat.Text, "failover") }
+		caveats := counts.NotTested(xslices.Filter(result.NotTested, ofFailover)).String()
 		if result.AsClaimed != checker.AsClaimed || !strings.Contains(caveats, c.caveat) || (caveats == "") != (c.caveat == "") || (faultsPhase(recorded)-c.phase).Abs() > 3*time.Second {
 			t.Errorf("%s: the faults took %v, with caveats %q\n%s", name, faultsPhase(recorded), caveats, harness.Summary(recorded, result))
 		}

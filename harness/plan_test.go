@@ -165,8 +165,8 @@ func TestAPhaseThatNeverEnds(t *testing.T) {
 				t.Fatalf("the second phase began")
 			}
 		}
-		if told := "The load ended before phase 2 of 2 of the workload's plan began; "; !strings.Contains(strings.Join(result.Warnings, "\n"), told) {
-			t.Errorf("warns %q, want %q", result.Warnings, told)
+		if told := "The load ended before phase 2 of 2 of the workload's plan began; "; !strings.Contains(strings.Join(result.Notes, "\n"), told) {
+			t.Errorf("warns %q, want %q", result.Notes, told)
 		}
 	})
 }

@@ -38,8 +38,8 @@ func TestWarningIfOnlyReadingRepairs(t *testing.T) {
 				return repairingClient{client.(lateClient), antiEntropy, firstReads}, err
 			}
 		})
-		if result.AsClaimed != checker.AsClaimed || strings.Contains(strings.Join(result.Warnings, ""), "only reading repaired") != warns {
-			t.Errorf("anti-entropy at %v: %s, %q", antiEntropy, result.AsClaimed, result.Warnings)
+		if result.AsClaimed != checker.AsClaimed || strings.Contains(strings.Join(result.Notes, ""), "only reading repaired") != warns {
+			t.Errorf("anti-entropy at %v: %s, %q", antiEntropy, result.AsClaimed, result.Notes)
 		}
 	}
 }

@@ -180,7 +180,7 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 	r.watch.restarts.report(&result)
 	reportUnforwardedStop(r.watch.members.Cluster, &result)
 	if r.drivers != nil {
-		result.Warnings = append(result.Warnings, r.drivers.Warnings()...)
+		result.Notes = append(result.Notes, r.drivers.Notes()...)
 	}
 	return recorded, result, history.WriteJSON(filepath.Join(t.Dir, history.ResultFile), result)
 }

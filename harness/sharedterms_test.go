@@ -74,8 +74,8 @@ func TestTwoNodesLogOneTerm(t *testing.T) {
 				}
 				for _, result := range []checker.Result{result, checkStored(t, stored)} {
 					wantOutcome(t, result, test.anomaly, "")
-					if strings.Contains(strings.Join(result.Warnings, " "), "elected leader for term 1") != test.warns {
-						t.Errorf("got the warnings %q", result.Warnings)
+					if strings.Contains(strings.Join(result.Notes, " "), "elected leader for term 1") != test.warns {
+						t.Errorf("got the warnings %q", result.Notes)
 					}
 				}
 

@@ -73,8 +73,8 @@ func TestStartRestarts(t *testing.T) {
 				var progress strings.Builder
 				trial := harness.Trial{Target: target, Workload: workloads.Register{}, Nodes: test.nodes, Rate: 10, Dir: t.TempDir(), Progress: &progress}
 				_, result, err := harness.Run(t.Context(), trial)
-				if !strings.Contains(fmt.Sprint(err, result.Warnings), test.want) {
-					t.Errorf("got %v and %q, want %q", err, result.Warnings, test.want)
+				if !strings.Contains(fmt.Sprint(err, result.Notes), test.want) {
+					t.Errorf("got %v and %q, want %q", err, result.Notes, test.want)
 				}
 				if strings.Count(progress.String(), "n1 exited during startup") != test.restarts {
 					t.Errorf("want %d restarts in\n%s", test.restarts, &progress)

@@ -38,8 +38,8 @@ func TestServiceThatSucceedsDuringStartup(t *testing.T) {
 				return errors.New("not yet")
 			}
 			_, result, err := harness.Run(t.Context(), harness.Trial{Target: target, Workload: workloads.Register{}, Nodes: 1, Rate: 10, Dir: t.TempDir()})
-			if !strings.Contains(fmt.Sprint(err, result.Warnings), want) {
-				t.Errorf("%s: got %v and %q, want %q", policy, err, result.Warnings, want)
+			if !strings.Contains(fmt.Sprint(err, result.Notes), want) {
+				t.Errorf("%s: got %v and %q, want %q", policy, err, result.Notes, want)
 			}
 		})
 	}

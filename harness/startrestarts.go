@@ -185,7 +185,7 @@ func (s *startRestarts) report(result *checker.Result) {
 
 // tolerate adds a warning about a promise that is never required.
 func tolerate(result *checker.Result, promise, text string) {
-	result.Warnings = append(result.Warnings, text)
+	result.Notes = append(result.Notes, text)
 	if len(result.Promises) > 0 { // which hunts and campaigns add up
 		result.Promises = append(result.Promises, checker.Promise{Name: promise, Status: checker.Broken, Detail: text})
 	}

@@ -14,7 +14,7 @@ import (
 // described returns a result's summary on one line, and the details that only its report has.
 func described(run *history.Run, result checker.Result) string {
 	summary := strings.Join(strings.Fields(harness.Summary(run, result)), " ")
-	return fmt.Sprintln(summary, result.Why(), run.Timing(), result.Warnings, result.Statistics.Skipped)
+	return fmt.Sprintln(summary, result.Why(), run.Timing(), result.Notes, result.Statistics.Skipped)
 }
 
 // Swaps whose precondition does not hold are answers, for progress as for the

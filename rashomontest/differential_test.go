@@ -217,8 +217,8 @@ func TestReusedOutputKeepsItsVerdict(t *testing.T) {
 	}
 	for forgetAt, want := range map[int]checker.Verdict{0: checker.Valid, 100: checker.Invalid} {
 		r := play(t, model, &memory{forgetAt: forgetAt}, "")
-		if r.Verdict != want || !strings.Contains(fmt.Sprint(r.Warnings), "modified after") {
-			t.Errorf("got %s (%s) with the warnings %q, want %s", r.Verdict, r.Reason, r.Warnings, want)
+		if r.Verdict != want || !strings.Contains(fmt.Sprint(r.Notes), "modified after") {
+			t.Errorf("got %s (%s) with the warnings %q, want %s", r.Verdict, r.Reason, r.Notes, want)
 		}
 	}
 }
@@ -230,7 +230,7 @@ func TestPartitionThatDropsOperations(t *testing.T) {
 		}
 	})
 	r := play(t, model, &memory{}, "")
-	if r.Verdict != checker.Valid || !strings.Contains(fmt.Sprint(r.Warnings), "left out") {
-		t.Errorf("got %s (%s) with the warnings %q", r.Verdict, r.Reason, r.Warnings)
+	if r.Verdict != checker.Valid || !strings.Contains(fmt.Sprint(r.Notes), "left out") {
+		t.Errorf("got %s (%s) with the warnings %q", r.Verdict, r.Reason, r.Notes)
 	}
 }

@@ -188,7 +188,7 @@ func hostileEntry(text string) Entry {
 	}
 	e.Run.Events[3].Type, e.Run.Events[3].Detail = history.Crash, text
 	e.Result.Violations = append(e.Result.Violations, anomaly.Violation{Anomaly: anomaly.Name(text), Sentence: text})
-	e.Result.Warnings = slices.Repeat([]string{text}, 40)
+	e.Result.Notes = slices.Repeat([]string{text}, 40)
 	s := &e.Result.Statistics
 	s.Troubles = slices.Repeat([]string{text}, 40)
 	s.Errors = slices.Repeat([]statistics.ErrorClass{{Kind: history.Kind(text), Count: 1, Example: text, Node: text}}, 40)

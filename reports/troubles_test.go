@@ -27,7 +27,7 @@ func crashed() Entry {
 		{Anomaly: anomaly.NoRecovery, Sentence: "The cluster did not serve again."},
 		{Anomaly: anomaly.NodeCrashed, Sentence: "n2 ended by itself at 4.000 s with exit status 2."},
 	}
-	e.Result.Warnings = []string{"Faults of 1.5 s were too short."}
+	e.Result.Notes = []string{"Faults of 1.5 s were too short."}
 	e.Result.Statistics.Troubles = []string{"at 7.000 s: kill leader n4: the engine did not answer"}
 	return e
 }

@@ -94,7 +94,7 @@ func nodesOf(cues []history.Event) []string {
 
 // unreadIn returns the nodes that the result names as not read.
 func unreadIn(result checker.Result) (nodes []string) {
-	for _, caveat := range result.Caveats {
+	for _, caveat := range result.NotTested {
 		if slices.Contains(cluster.Names(cluster.MaxNodes), caveat.Feature) {
 			nodes = append(nodes, caveat.Feature)
 		}

@@ -80,8 +80,8 @@ func TestAnObservedRemoveSetLosesNothing(t *testing.T) {
 	claim := history.Claim{Guarantees: []string{history.AddWins, history.Converges}, Forbid: []string{"lost commit", "value resurrected"}}
 	for seed := range uint64(5) {
 		result := workloads.Set{}.Check(t.Context(), replicatedSet(seed, claim, setUpdate.saw), checker.Options{})
-		if result.AsClaimed != checker.AsClaimed || result.LostCommits.Certain > 0 || len(result.Caveats) > 0 {
-			t.Errorf("seed %d: %s %v, %d lost, %+v, %v", seed, result.AsClaimed, result.Unexpected(claim), result.LostCommits.Certain, result.Guarantees, result.Caveats)
+		if result.AsClaimed != checker.AsClaimed || result.LostCommits.Certain > 0 || len(result.NotTested) > 0 {
+			t.Errorf("seed %d: %s %v, %d lost, %+v, %v", seed, result.AsClaimed, result.Unexpected(claim), result.LostCommits.Certain, result.Guarantees, result.NotTested)
 		}
 	}
 }

@@ -89,7 +89,7 @@ history is checked as far as it goes.`,
 				}
 				runs, results, briefs = append(runs, run), append(results, run.Result), append(briefs, brief)
 			}
-			outputOf(command).summarize(c.summarizeChecked(args, runs, briefs), nil)
+			outputOf(command).summarize(c.summarizeChecked(args, runs, briefs))
 			outputOf(command).document = results
 			if len(results) == 1 {
 				outputOf(command).document = results[0]

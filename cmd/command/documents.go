@@ -54,7 +54,7 @@ type huntDocument struct {
 	// Unexpected names every kind of violation that the claim does not allow.
 	Unexpected []string           `json:"unexpected,omitempty"`
 	Promises   checker.Promises   `json:"promises,omitempty"`
-	Caveats    counts.Caveats     `json:"caveats,omitempty"`
+	NotTested  counts.NotTested   `json:"caveats,omitempty"`
 	Code       *hunt.CodeCoverage `json:"code,omitempty"`
 	Leak       string             `json:"leak,omitempty"`
 	// Allowed counts the seeds with each anomaly that the claim allows. LostCommits counts the updates that were certainly lost.
@@ -91,7 +91,7 @@ func (f findings) document(target, report string, outcome error) huntDocument {
 	document := huntDocument{
 		Target: target, AsClaimed: conformanceOf(outcome), Trials: f.Trials, Faults: f.Faults, Findings: []findingDocument{},
 		Vacuous: f.Vacuous, Undecided: f.Undecided, NotRun: f.NotRun, Nondeterminism: f.Nondeterminism, Report: report,
-		FirstSeed: f.FirstSeed, NeverHappened: f.NeverHappened, Unexpected: f.Unexpected, Promises: f.Promises, Caveats: f.Caveats, Code: f.Code,
+		FirstSeed: f.FirstSeed, NeverHappened: f.NeverHappened, Unexpected: f.Unexpected, Promises: f.Promises, NotTested: f.NotTested, Code: f.Code,
 		Allowed: f.Allowed, LostCommits: f.LostCommits, Leak: f.Leak, Avoided: f.Avoided,
 	}
 	for _, s := range f.Findings {

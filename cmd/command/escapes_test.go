@@ -21,7 +21,7 @@ func TestOutputEscapesNamesAndKeepsLongCommands(t *testing.T) {
 	command := "rashomon run store --waits " + strings.Repeat("heal1=1s,", 500) + " --seed 4711"
 	violation := anomaly.Violation{Anomaly: hostile, Sentence: hostile}
 	run := &history.Run{Manifest: history.Manifest{Target: hostile, Command: command}}
-	result := checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{violation}, Warnings: []string{hostile}}
+	result := checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{violation}, Notes: []string{hostile}}
 	trial := campaign.NewRun(result, run.Manifest)
 	trial.Cell = campaign.Cell{Target: hostile, Workload: hostile, Nemesis: hostile}
 	example := hunt.Example{Violation: violation, Dir: hostile, Command: command}

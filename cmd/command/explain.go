@@ -110,7 +110,7 @@ func (c Command) explain(command *cobra.Command, failed *failedrun.Run, failing 
 	brief.Next.Label = "after a fix"
 	brief.Add("similar runs", similar)
 	brief.Show(failing.Run, failing.Violation)
-	result.summarize(brief, nil)
+	result.summarize(brief)
 	if explanation.Unclear != "" {
 		return ErrUndecided
 	}

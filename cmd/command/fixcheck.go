@@ -114,7 +114,7 @@ func (c Command) concludeFixCheck(command *cobra.Command, check fixcheck.Check, 
 	}
 	brief.Conclude(check, "the recorded violation did not recur", "")
 	brief.Add("advice", c.confirmationAdvice(check, recorded, replay.Run.Manifest.Virtual))
-	outputOf(command).summarize(brief, nil)
+	outputOf(command).summarize(brief)
 	switch {
 	case check.Failure != "":
 		return ErrNotAsClaimed

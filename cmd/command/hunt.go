@@ -144,10 +144,10 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	out := outputOf(command)
 	out.document, out.report = found.document(trial.Target, path, err), path
 	brief = f.of.summarizeHunt(brief, result, worker.IsVirtual(example.World), path)
-	if brief.Verdict == summary.Pass && slices.Contains(result.Caveats, counts.Caveat{Text: simlimits.Races}) {
+	if brief.Verdict == summary.Pass && slices.Contains(result.NotTested, counts.Untested{Text: simlimits.Races}) {
 		brief.Next = f.of.huntInRealTime(command.Context(), trial)
 	}
-	out.summarize(brief, result.Caveats)
+	out.summarize(brief)
 	return err
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/fatih/color"
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/reports"
@@ -35,8 +34,8 @@ type output struct {
 }
 
 // summarize records a summary, and its reason for the verdict line.
-func (o *output) summarize(s summary.Summary, caveats counts.Caveats) {
-	o.brief, o.reason = &s, caveats.Qualify(s.Reason)
+func (o *output) summarize(s summary.Summary) {
+	o.brief, o.reason = &s, s.Reason
 }
 
 // details returns the writer for what only --verbose prints.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
@@ -20,23 +19,15 @@ const (
 	maxWhy    = 500
 )
 
-// runsReason explains the worst outcome among the runs, and adds the caveats of all.
-func runsReason(runs []reports.Entry) string {
-	caveats := xslices.FlatMap(runs, func(run reports.Entry) []counts.Caveat { return run.Result.Caveats })
-	return counts.Caveats(caveats).Qualify(summary.Reason(entries(runs)))
-}
+// runsReason explains the worst outcome among the runs.
+func runsReason(runs []reports.Entry) string { return summary.Reason(entries(runs)) }
 
 func entries(runs []reports.Entry) []summary.Entry {
 	return xslices.Map(runs, func(run reports.Entry) summary.Entry { return summary.Entry(run) })
 }
 
-// campaignReason explains the worst outcome of a campaign's trials, and adds the caveats of all cells.
+// campaignReason explains the worst outcome of a campaign's trials.
 func campaignReason(tallies []campaign.Tally, missing int) string {
-	caveats := xslices.FlatMap(tallies, func(t campaign.Tally) []counts.Caveat { return t.Caveats })
-	return counts.Caveats(caveats).Qualify(campaignOutcome(tallies, missing))
-}
-
-func campaignOutcome(tallies []campaign.Tally, missing int) string {
 	var trials, broken, undecided int
 	var found summary.Unexpected
 	var violators, anomalies []string

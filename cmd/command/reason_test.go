@@ -9,7 +9,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -32,14 +31,6 @@ func TestVerdictNamesEveryUnexpectedAnomaly(t *testing.T) {
 	}
 	if got := campaignReason(recorded(t, result, run.Manifest), 0); !strings.HasSuffix(got, want) {
 		t.Errorf("campaign: got %q, want %q", got, want)
-	}
-}
-
-func TestCampaignVerdictNamesSkippedFamilies(t *testing.T) {
-	result := checker.Result{Verdict: checker.Valid, AsClaimed: checker.AsClaimed, Caveats: counts.Caveats{counts.Skipped("powerloss")}}
-	const want = "no violations found in 1 trial; some fault families were skipped (powerloss)"
-	if got := campaignReason(recorded(t, result, history.Manifest{Target: "store"}), 0); got != want {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -135,7 +135,7 @@ func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 		brief.Rows = slices.Insert(brief.Rows, 0, test)
 		document.TestDir = testDir(result.Run)
 	}
-	output.summarize(brief, nil)
+	output.summarize(brief)
 	return nil
 }
 

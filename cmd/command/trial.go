@@ -314,7 +314,7 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			}
 			reports.Text(details(command), run, result)
 			out := outputOf(command)
-			out.summarize(c.summarizeRun(run, result), result.Caveats)
+			out.summarize(c.summarizeRun(run, result))
 			if result.AsClaimed == checker.AsClaimed && described.Replay == "" && !strings.HasPrefix(described.World, attachWord) {
 				out.brief.Next = c.next(append([]string{"hunt", described.Target}, spec.Trial{World: described.World}.Flags()...)...)
 			}

@@ -52,9 +52,9 @@ type Run struct {
 	Verdict   checker.Verdict
 	AsClaimed checker.Conformance
 	Anomalies []string // each once, the worst first
-	// Unexpected and Caveats are those of the checker.Result. Runs in a database of version 1 have neither.
+	// Unexpected and NotTested are those of the checker.Result. Runs in a database of version 1 have neither.
 	Unexpected []string
-	Caveats    counts.Caveats
+	NotTested  counts.NotTested
 	// Promises are those of the checker.Result. Runs that were recorded before version 3 have none.
 	Promises checker.Promises
 	// First is when the first violation came, on the run's own clock; 0 if there is none, or no
@@ -70,7 +70,7 @@ type Run struct {
 // NewRun is what a result says of a trial.
 func NewRun(result checker.Result, manifest history.Manifest) Run {
 	r := Run{Seed: manifest.Seed, Verdict: result.Verdict, AsClaimed: result.AsClaimed, First: result.FirstViolation, Why: result.Why(), Command: manifest.Command}
-	r.Unexpected, r.Caveats = result.Unexpected(manifest.Claim), result.Caveats
+	r.Unexpected, r.NotTested = result.Unexpected(manifest.Claim), result.NotTested
 	r.Promises = result.Promises
 	for _, v := range result.Foremost(manifest.Claim) {
 		if name := string(v.Anomaly); !slices.Contains(r.Anomalies, name) {

@@ -195,7 +195,7 @@ func (d *Database) Record(runs ...Run) error {
 				return err
 			}
 			unexpected, _ := json.Marshal(r.Unexpected) // plain data cannot fail
-			caveats, _ := json.Marshal(r.Caveats)
+			caveats, _ := json.Marshal(r.NotTested)
 			promises, _ := json.Marshal(r.Promises)
 			if _, err := tx.Exec(`INSERT INTO run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
 				ON CONFLICT DO UPDATE SET smaller = excluded.smaller WHERE smaller = '' AND dir = excluded.dir`,
@@ -292,7 +292,7 @@ func (d *Database) Runs(f Filter) (all []Run, err error) {
 			&r.Took, &r.Verdict, &r.AsClaimed, &anomalies, &r.First, &r.Sentence, &r.Why, &r.Dir, &r.Smaller, &r.Command, &unexpected, &caveats, &promises); err != nil {
 			return nil, err
 		}
-		if err := errors.Join(json.Unmarshal(unexpected, &r.Unexpected), json.Unmarshal(caveats, &r.Caveats), json.Unmarshal(promises, &r.Promises)); err != nil {
+		if err := errors.Join(json.Unmarshal(unexpected, &r.Unexpected), json.Unmarshal(caveats, &r.NotTested), json.Unmarshal(promises, &r.Promises)); err != nil {
 			return nil, fmt.Errorf("seed %d of campaign %s is damaged: %w", uint64(seed), r.Campaign, err)
 		}
 		r.Seed, r.Started = uint64(seed), time.Unix(0, started)

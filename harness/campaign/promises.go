@@ -33,9 +33,9 @@ func (t *Tally) flagUnchecked(runs []Run) {
 		unchecked[p.Name] = p.Named && p.Status == checker.NotChecked
 	}
 	for _, run := range runs {
-		for _, caveat := range run.Caveats {
-			if unchecked[caveat.Feature] && !slices.Contains(t.Caveats, caveat) {
-				t.Caveats = append(t.Caveats, caveat)
+		for _, caveat := range run.NotTested {
+			if unchecked[caveat.Feature] && !slices.Contains(t.NotTested, caveat) {
+				t.NotTested = append(t.NotTested, caveat)
 			}
 		}
 	}

@@ -19,7 +19,7 @@ func runWith(promises ...checker.Promise) Run {
 	for _, p := range promises {
 		result.Promises = append(result.Promises, p)
 		if p.Named && p.Status == checker.NotChecked {
-			result.Caveats = append(result.Caveats, counts.Caveat{Text: "unchecked", Feature: p.Name})
+			result.NotTested = append(result.NotTested, counts.Untested{Text: "unchecked", Feature: p.Name})
 		}
 	}
 	result.AsClaimed = result.Promises.Conformance()
@@ -47,7 +47,7 @@ func TestACellAddsUpEvidence(t *testing.T) {
 		"claimed for one workload":      {[]Run{held, waived}, 0, "unchecked (add wins)"},
 	} {
 		got := Sum(c.runs, nil)[0]
-		if got.Undecided != c.undecided || got.Caveats.String() != c.caveats || (got.Worst.AsClaimed == checker.AsClaimed) != (c.undecided == 0) {
+		if got.Undecided != c.undecided || got.NotTested.String() != c.caveats || (got.Worst.AsClaimed == checker.AsClaimed) != (c.undecided == 0) {
 			t.Errorf("%s: got %+v", name, got)
 		}
 	}

@@ -24,8 +24,8 @@ type Tally struct {
 	Anomalies []Count
 	// Unexpected names, in alphabetical order, what contradicted the claim in any run.
 	Unexpected []string
-	// Caveats are those that all trials have, and those of the named promises that no trial checked.
-	Caveats counts.Caveats
+	// NotTested are those that all trials have, and those of the named promises that no trial checked.
+	NotTested counts.NotTested
 	// Promises are those of all trials. Each is broken if it broke in any, and otherwise held if it held in any.
 	Promises checker.Promises
 	// First is the median time to the first violation, on the runs' own clocks, of those that have
@@ -85,9 +85,9 @@ func sum(cell Cell, runs []Run, known map[string]bool) Tally {
 			continue
 		}
 		if t.Trials++; t.Trials == 1 {
-			t.Caveats = slices.Clone(run.Caveats)
+			t.NotTested = slices.Clone(run.NotTested)
 		}
-		t.Caveats = slices.DeleteFunc(t.Caveats, func(c counts.Caveat) bool { return !slices.Contains(run.Caveats, c) })
+		t.NotTested = slices.DeleteFunc(t.NotTested, func(c counts.Untested) bool { return !slices.Contains(run.NotTested, c) })
 		if run.Verdict == checker.Invalid {
 			t.Invalid++
 		}

@@ -39,9 +39,9 @@ import (
 // A Report is what Decide has found.
 type Report struct {
 	*model.Answer
-	// Gaps make the verdict unknown, and Caveats name what was not exercised.
-	Gaps    []string
-	Caveats counts.Caveats
+	// Gaps make the verdict unknown, and NotTested name what was not exercised.
+	Gaps      []string
+	NotTested counts.NotTested
 }
 
 // Decide checks each namespace of the history. If watches is set, the history is expected to have some.
@@ -75,10 +75,10 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, watches 
 		used.add(s)
 	}
 	if run.IsTrial() && !run.Manifest.Replayed {
-		report.Caveats, report.Gaps = used.caveats(watches), used.gaps(watches)
+		report.NotTested, report.Gaps = used.caveats(watches), used.gaps(watches)
 	}
 	if used.unrevisioned {
-		report.Caveats = append(report.Caveats, unrevisionedCaveats...)
+		report.NotTested = append(report.NotTested, withoutRevisions...)
 	}
 	return report
 }

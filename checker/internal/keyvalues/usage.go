@@ -22,10 +22,10 @@ func (u *usage) add(s *store) {
 	u.events, u.unrevisioned = u.events || s.hasEvents, u.unrevisioned || s.hasUnrevisioned
 }
 
-// unrevisionedCaveats lists what events without revisions leave open.
-var unrevisionedCaveats = xslices.Map([]string{"where a watch starts", "the order of some concurrent updates", "updates of unknown outcome that nobody saw"},
-	func(feature string) counts.Caveat {
-		return counts.Caveat{Text: "events have no revisions, so some properties of watches were not checked", Feature: feature}
+// withoutRevisions lists what events without revisions leave open.
+var withoutRevisions = xslices.Map([]string{"where a watch starts", "the order of some concurrent updates", "updates of unknown outcome that nobody saw"},
+	func(feature string) counts.Untested {
+		return counts.Untested{Text: "events have no revisions, so some properties of watches were not checked", Feature: feature}
 	})
 
 // features are listed only if the one that they are part of was exercised.
@@ -54,10 +54,10 @@ var features = []struct {
 	{feature: kvop.ProgressRequests, name: "progress requests", ofWatches: true},
 }
 
-func (u *usage) caveats(watches bool) (caveats counts.Caveats) {
+func (u *usage) caveats(watches bool) (caveats counts.NotTested) {
 	for _, f := range features {
 		if u.features&f.feature == 0 && u.features&f.partOf == f.partOf && (watches || !f.ofWatches) {
-			caveats = append(caveats, counts.Caveat{Text: "some operations were not exercised", Feature: f.name})
+			caveats = append(caveats, counts.Untested{Text: "some operations were not exercised", Feature: f.name})
 		}
 	}
 	if u.unordered {
@@ -68,7 +68,7 @@ func (u *usage) caveats(watches bool) (caveats counts.Caveats) {
 		if u.staleReads {
 			unchecked = append(unchecked, "snapshots")
 		}
-		caveats = append(caveats, counts.Caveat{Text: plural.And(unchecked) + " could not be replayed"})
+		caveats = append(caveats, counts.Untested{Text: plural.And(unchecked) + " could not be replayed"})
 	}
 	return caveats
 }

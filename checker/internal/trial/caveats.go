@@ -11,26 +11,26 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
-// Caveats returns what the trial was asked to test and did not. Every line that states a verdict
+// NotTested returns what the trial was asked to test and did not. Every line that states a verdict
 // includes them.
-func Caveats(run *history.Run, s statistics.Statistics, firstLoss time.Duration) counts.Caveats {
+func NotTested(run *history.Run, s statistics.Statistics, firstLoss time.Duration) counts.NotTested {
 	return slices.Concat(
-		uninjectedFamilies(run), unreachableFamilies(run, firstLoss), failoverCaveats(run, s), notReadBack(run), unreadReplicas(run),
+		uninjectedFamilies(run), unreachableFamilies(run, firstLoss), untestedFailovers(run, s), notReadBack(run), unreadReplicas(run),
 		worldLimits(run), unusedOperations(run),
 	)
 }
 
 // worldLimits quotes the errors that concern neither a fault nor a node, but what the world could not provide.
-func worldLimits(run *history.Run) counts.Caveats {
-	return xslices.FilterMap(eventsOf(run, history.Trouble), func(e history.Event) (counts.Caveat, bool) {
-		return counts.Caveat{Text: sentence.Clip(sentence.OneLine(e.Reason), maxLimitBytes)}, e.Family == "" && len(e.Nodes) == 0 && e.Reason != ""
+func worldLimits(run *history.Run) counts.NotTested {
+	return xslices.FilterMap(eventsOf(run, history.Trouble), func(e history.Event) (counts.Untested, bool) {
+		return counts.Untested{Text: sentence.Clip(sentence.OneLine(e.Reason), maxLimitBytes)}, e.Family == "" && len(e.Nodes) == 0 && e.Reason != ""
 	})
 }
 
 const maxLimitBytes = 200
 
 // uninjectedFamilies names the requested families of which no fault was injected.
-func uninjectedFamilies(run *history.Run) counts.Caveats {
+func uninjectedFamilies(run *history.Run) counts.NotTested {
 	var attempted []string
 	injected, stopped := map[string]bool{}, run.PhaseBegins(history.Done) == history.Never
 	for _, e := range run.Events {
@@ -46,22 +46,22 @@ func uninjectedFamilies(run *history.Run) counts.Caveats {
 		}
 	}
 	skipped := xslices.Filter(attempted, func(family string) bool { return !injected[family] })
-	caveats := counts.Caveats(xslices.Map(skipped, counts.Skipped))
+	caveats := counts.NotTested(xslices.Map(skipped, counts.Skipped))
 	if allEpisodesPlayed(run) { // They cut links only if they need to.
 		return caveats
 	}
 	requested := requestedFamilies(run.Manifest)
 	for _, family := range history.Families {
 		if _, found := requested[family.Name]; found && !stopped && !injected[family.Name] && !slices.Contains(attempted, family.Name) {
-			caveats = append(caveats, counts.Caveat{Text: "the run ended before some fault families were due", Family: family.Name})
+			caveats = append(caveats, counts.Untested{Text: "the run ended before some fault families were due", Family: family.Name})
 		}
 	}
 	return caveats
 }
 
 // unreachableFamilies names the families whose faults were injected, but could not have an effect.
-func unreachableFamilies(run *history.Run, firstLoss time.Duration) (caveats counts.Caveats) {
-	return xslices.FilterMap(coverFamilies(run, firstLoss), func(family *familyCoverage) (counts.Caveat, bool) {
+func unreachableFamilies(run *history.Run, firstLoss time.Duration) (caveats counts.NotTested) {
+	return xslices.FilterMap(coverFamilies(run, firstLoss), func(family *familyCoverage) (counts.Untested, bool) {
 		return counts.Unreached(family.Name), family.Faults > 0 && family.Reach == counts.Unreachable
 	})
 }

@@ -143,21 +143,21 @@ func (r *removal) decisive(run *history.Run) bool {
 	return run.Manifest.Derived.Faults && r.possible && r.limit == ""
 }
 
-// failoverCaveats names the families under which the system never failed over.
-func failoverCaveats(run *history.Run, s statistics.Statistics) (caveats counts.Caveats) {
+// untestedFailovers names the families under which the system never failed over.
+func untestedFailovers(run *history.Run, s statistics.Statistics) (caveats counts.NotTested) {
 	for _, r := range withoutFailover(run, s.LeaderChanges) {
 		switch {
 		case r.decisive(run):
 		case run.Manifest.Derived.Faults || hasEpisodes(run) || hasCases(run):
-			caveats = append(caveats, counts.Caveat{Text: "some fault families removed the leader without causing a failover", Family: r.family})
+			caveats = append(caveats, counts.Untested{Text: "some fault families removed the leader without causing a failover", Family: r.family})
 		default:
-			caveats = append(caveats, counts.Caveat{Text: "with the fixed timing, no fault on the leader lasted until a failover", Family: r.family})
+			caveats = append(caveats, counts.Untested{Text: "with the fixed timing, no fault on the leader lasted until a failover", Family: r.family})
 		}
 	}
 	return caveats
 }
 
-// shortFaults explains the caveats of failoverCaveats. Families that need the same advice share a warning.
+// shortFaults explains the caveats of untestedFailovers. Families that need the same advice share a warning.
 func shortFaults(run *history.Run, s statistics.Statistics) (warnings []string) {
 	var merged []*removal
 	for _, r := range withoutFailover(run, s.LeaderChanges) {

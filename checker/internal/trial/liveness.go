@@ -125,9 +125,9 @@ func faultsLeft(run *history.Run, check history.Event) string {
 	return "faults left in place: " + strings.Join(left, ", ")
 }
 
-// livenessWarnings reports a liveness check that showed nothing, and an election storm during one that
+// livenessNotes reports a liveness check that showed nothing, and an election storm during one that
 // passed.
-func livenessWarnings(run *history.Run) []string {
+func livenessNotes(run *history.Run) []string {
 	check := livenessEvent(run)
 	switch {
 	case len(noProgress(run)) > 0:

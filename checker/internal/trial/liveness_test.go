@@ -49,7 +49,7 @@ func TestLivenessVerdicts(t *testing.T) {
 			for _, v := range noProgress(run) {
 				violation += v.Sentence
 			}
-			for _, text := range [][2]string{{violation, c.violation}, {strings.Join(livenessWarnings(run), "\n"), c.warning}} {
+			for _, text := range [][2]string{{violation, c.violation}, {strings.Join(livenessNotes(run), "\n"), c.warning}} {
 				if got, want := text[0], text[1]; !strings.Contains(got, want) || (got == "") != (want == "") {
 					t.Errorf("got %q, want %q", got, want)
 				}
@@ -74,7 +74,7 @@ func TestStormFromProbes(t *testing.T) {
 		for term := uint64(2); term <= 7; term++ {
 			samples = append(samples, history.Sample{Time: time.Duration(10+term) * time.Second, Node: c.node, NodeState: history.NodeState{Term: term}})
 		}
-		warnings := livenessWarnings(&history.Run{Events: []history.Event{check}, Probes: &history.Probes{Samples: samples}})
+		warnings := livenessNotes(&history.Run{Events: []history.Event{check}, Probes: &history.Probes{Samples: samples}})
 		if storm := strings.Contains(strings.Join(warnings, ""), "at least 6 elections"); storm != c.storm || !storm && len(warnings) > 0 {
 			t.Errorf("%s: got %q", c.name, warnings)
 		}

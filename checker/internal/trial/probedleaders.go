@@ -81,7 +81,7 @@ func (c *probeCheck) checkLeaders() (terms int) {
 		}
 	}
 	if doubt != "" {
-		c.Warnings = append(c.Warnings, doubt+", but one had just been elected, so its probe may still have had the old term.")
+		c.Notes = append(c.Notes, doubt+", but one had just been elected, so its probe may still have had the old term.")
 	}
 	return len(order)
 }

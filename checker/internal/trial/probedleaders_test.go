@@ -40,7 +40,7 @@ func TestSecondLeaderOfATerm(t *testing.T) {
 		found, got := CheckProbes(runWithProbes(history.Probes{Probed: true, Samples: samples})), agrees
 		if len(found.Violations) > 0 {
 			got = fails
-		} else if len(found.Warnings) > 0 {
+		} else if len(found.Notes) > 0 {
 			got = warns
 		}
 		if got != test.want {

@@ -21,8 +21,8 @@ const maxProbeViolations = 3
 // ProbeFindings are the result of checking what the nodes reported about themselves.
 type ProbeFindings struct {
 	Violations []anomaly.Violation
-	// Gaps prevent a valid verdict; Warnings do not.
-	Gaps, Warnings []string
+	// Gaps prevent a valid verdict; Notes do not.
+	Gaps, Notes []string
 	// Summary says what was compared. It is empty if the target has no probe.
 	Summary string
 }
@@ -53,10 +53,10 @@ func CheckProbes(run *history.Run) ProbeFindings {
 		c.Gaps = append(c.Gaps, "The probe never reported a term, an applied index or a hash.")
 	}
 	if compared == 0 && slices.ContainsFunc(samples, func(s history.Sample) bool { return s.Applied > 0 && s.Hash != "" }) {
-		c.Warnings = append(c.Warnings, "No two probe samples had the same applied index, so no state hashes were compared.")
+		c.Notes = append(c.Notes, "No two probe samples had the same applied index, so no state hashes were compared.")
 	}
 	for _, node := range withoutIndex(samples) {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("The probe never reported an applied index for %s, so it is unknown whether that node caught up.", node))
+		c.Notes = append(c.Notes, fmt.Sprintf("The probe never reported an applied index for %s, so it is unknown whether that node caught up.", node))
 	}
 	return c.ProbeFindings
 }

@@ -31,15 +31,15 @@ func readBack(run *history.Run) (all []anomaly.Violation) {
 }
 
 // notReadBack says why the harness could not do either.
-func notReadBack(run *history.Run) (caveats counts.Caveats) {
+func notReadBack(run *history.Run) (caveats counts.NotTested) {
 	what := map[history.EventType]string{history.Restart: "the data was not checked after a restart", history.AgedData: "the aged data was not checked"}
 	for _, e := range run.Events {
 		switch {
 		case what[e.Type] == "":
 		case e.Reason != "":
-			caveats = append(caveats, counts.Caveat{Text: what[e.Type] + ", because " + sentence.OneLine(e.Reason)})
+			caveats = append(caveats, counts.Untested{Text: what[e.Type] + ", because " + sentence.OneLine(e.Reason)})
 		case e.Detail != "" && anyDamaged(run):
-			caveats = append(caveats, counts.Caveat{Text: what[e.Type] + ", because faults had damaged files"})
+			caveats = append(caveats, counts.Untested{Text: what[e.Type] + ", because faults had damaged files"})
 		}
 	}
 	return caveats

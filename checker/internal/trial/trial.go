@@ -111,8 +111,8 @@ func gapsOf(run *history.Run, loads []*recovery) (gaps Gaps, uncoveredUpdates in
 	return gaps, count
 }
 
-// Warnings say what makes a trial worth less than it seems, but change no verdict.
-func (f Findings) Warnings(run *history.Run, s statistics.Statistics) []string {
+// Notes say what makes a trial worth less than it seems, but change no verdict.
+func (f Findings) Notes(run *history.Run, s statistics.Statistics) []string {
 	failovers := f.standstill.warnings(run.Manifest)
 	if f.standstill.Length() == 0 {
 		failovers = shortFaults(run, s)
@@ -122,7 +122,7 @@ func (f Findings) Warnings(run *history.Run, s statistics.Statistics) []string {
 	}
 	return slices.Concat(
 		forcedStopWarning(run), failovers, unservedFaults(run), f.degraded, fewAnswers(run, s), stalls(run),
-		bypassed(run, s), neverCame(run, s), livenessWarnings(run), rivals(run), conflicts(run), unconfirmed(run),
+		bypassed(run, s), neverCame(run, s), livenessNotes(run), rivals(run), conflicts(run), unconfirmed(run),
 	)
 }
 

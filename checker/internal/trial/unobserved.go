@@ -3,10 +3,11 @@ package trial
 import (
 	"cmp"
 	"fmt"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/record/leadership"
 
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -20,7 +21,7 @@ import (
 )
 
 // unobserved names the kinds of requests that were served, and that the load did not send again after the faults.
-func unobserved(run *history.Run) (caveats counts.Caveats) {
+func unobserved(run *history.Run) (caveats counts.NotTested) {
 	healed, last := run.Healed(), map[history.Kind]time.Duration{}
 	if healed == history.Never || len(eventsOf(run, history.Inject)) == 0 || !run.IsTrial() {
 		return nil
@@ -32,7 +33,7 @@ func unobserved(run *history.Run) (caveats counts.Caveats) {
 	}
 	for _, kind := range slices.Sorted(maps.Keys(last)) {
 		if last[kind] < healed && !kvop.IsLocal(kind) {
-			caveats = append(caveats, counts.Caveat{Text: "some operations were not tried after the faults", Feature: string(kind)})
+			caveats = append(caveats, counts.Untested{Text: "some operations were not tried after the faults", Feature: string(kind)})
 		}
 	}
 	return caveats
@@ -40,7 +41,7 @@ func unobserved(run *history.Run) (caveats counts.Caveats) {
 
 // EffortOf returns the function that says why a trial tested nothing, or "", and what it could not observe. It returns nil
 // if the workload's operations decide that.
-func EffortOf(m history.Manifest) func(*history.Run, []driverrun.Run) (string, counts.Caveats) {
+func EffortOf(m history.Manifest) func(*history.Run, []driverrun.Run) (string, counts.NotTested) {
 	switch {
 	case driverrun.IsScenario(m):
 		return effortOfScenario
@@ -53,20 +54,20 @@ func EffortOf(m history.Manifest) func(*history.Run, []driverrun.Run) (string, c
 }
 
 // effortOfScenario requires no number of operations, but that something was checked and that every fault happened.
-func effortOfScenario(run *history.Run, runs []driverrun.Run) (vacuous string, caveats counts.Caveats) {
+func effortOfScenario(run *history.Run, runs []driverrun.Run) (vacuous string, caveats counts.NotTested) {
 	switch {
 	case driverrun.Counted(run, driverrun.Finished) == 0: // Its own result says why.
 		return "", nil
 	case driverrun.Counted(run, driverrun.Checks) > 0:
 	case driverrun.Counted(run, driverrun.Addresses) > 0: // An if statement that has not failed leaves no trace.
-		caveats = append(caveats, counts.Caveat{Text: "no assertion of the scenario was seen, and no history was checked"})
+		caveats = append(caveats, counts.Untested{Text: "no assertion of the scenario was seen, and no history was checked"})
 	default:
 		return "The scenario checked nothing: no Read or Write succeeded, and it has neither an Await nor an assertion that takes the Scenario.", nil
 	}
 	if run.Manifest.Drivers != history.DrivenAlone {
 		caveats = append(caveats, unobserved(run)...)
 	} else if len(runs) == 1 && len(eventsOf(run, history.Inject)) > 0 && len(leadership.SpansOf(run.Events)) == 0 {
-		caveats = append(caveats, counts.Caveat{Text: "whether the nodes serve after the last step, which needs a client or a load"})
+		caveats = append(caveats, counts.Untested{Text: "whether the nodes serve after the last step, which needs a client or a load"})
 	}
 	for _, e := range run.Events {
 		if e.Fault > 0 && (e.Type == history.Skip || e.Type == history.Trouble) {
@@ -80,7 +81,7 @@ func effortOfScenario(run *history.Run, runs []driverrun.Run) (vacuous string, c
 }
 
 // effortWithoutLoad requires that the nodes have shown some sign of work, unless only their logs were to be searched.
-func effortWithoutLoad(run *history.Run, _ []driverrun.Run) (vacuous string, caveats counts.Caveats) {
+func effortWithoutLoad(run *history.Run, _ []driverrun.Run) (vacuous string, caveats counts.NotTested) {
 	probes := cmp.Or(run.Probes, new(history.Probes))
 	reached := slices.ContainsFunc(probes.Assertions, func(a history.Assertion) bool { return a.Held+a.Failed > 0 })
 	if len(leadership.SpansOf(run.Events))+len(probes.Samples) > 0 {
@@ -88,11 +89,11 @@ func effortWithoutLoad(run *history.Run, _ []driverrun.Run) (vacuous string, cav
 	} else if len(probes.Assertions) > 0 && !reached {
 		return "The system has no client, and reached none of its assertions.", nil
 	}
-	return NoFault(run), counts.Caveats{{Text: "whether the nodes work after the faults, which needs a client, a leader query or a probe"}}
+	return NoFault(run), counts.NotTested{{Text: "whether the nodes work after the faults, which needs a client, a leader query or a probe"}}
 }
 
-func effortOfDrivers(run *history.Run, runs []driverrun.Run) (vacuous string, caveats counts.Caveats) {
-	note := func(text string) { caveats = append(caveats, counts.Caveat{Text: text}) }
+func effortOfDrivers(run *history.Run, runs []driverrun.Run) (vacuous string, caveats counts.NotTested) {
+	note := func(text string) { caveats = append(caveats, counts.Untested{Text: text}) }
 	if !slices.ContainsFunc(runs, func(d driverrun.Run) bool { return d.Records }) {
 		note("only the drivers' own checks were applied, not linearizability")
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // unusedOperations names the optional operations that the client has and the run never used.
-func unusedOperations(run *history.Run) counts.Caveats {
+func unusedOperations(run *history.Run) counts.NotTested {
 	if run.Manifest.Replayed {
 		return nil
 	}
@@ -27,7 +27,7 @@ func unusedOperations(run *history.Run) counts.Caveats {
 	if !written { // so there was no value to compare
 		drop(history.CompareAndSet)
 	}
-	return xslices.Map(unused, func(kind history.Kind) counts.Caveat {
-		return counts.Caveat{Text: "some of the client's operations were never used", Feature: string(kind)}
+	return xslices.Map(unused, func(kind history.Kind) counts.Untested {
+		return counts.Untested{Text: "some of the client's operations were never used", Feature: string(kind)}
 	})
 }

@@ -54,7 +54,7 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 		b.excludeFailovers(claim)
 	}
 	if claim != "" && !b.underFault && b.Holds() && len(j.Run.Nodes()) > 2 {
-		b.Caveat = counts.Caveat{Text: "no absence of a node outlasted the bound", Feature: g.Text}
+		b.Untested = counts.Untested{Text: "no absence of a node outlasted the bound", Feature: g.Text}
 	}
 	return b.Finding
 }

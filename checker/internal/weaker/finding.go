@@ -26,9 +26,9 @@ type Finding struct {
 	// Evidence counts the operations that could have broken it. Detail says by what margin it held.
 	Evidence int
 	Detail   string
-	// Caveat is a part of the guarantee that the run did not test. Warning is a sentence on the limits of the check.
-	Caveat  counts.Caveat
-	Warning string
+	// Untested is a part of the guarantee that the run did not test. Note is a sentence on the limits of the check.
+	Untested counts.Untested
+	Note     string
 }
 
 // Recorded returns the finding for the text of a guarantees.Verdict and its reason. It has no evidence.

@@ -61,7 +61,7 @@ func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) 
 	}
 	if shards := unchanged(j.Run, spans); len(shards) > 0 {
 		const maxNamed = 3
-		f.Caveat = counts.Caveat{Text: "the leader never changed", Feature: sentence.OneLine(strings.Join(plural.Abridge(shards, maxNamed), ", "))}
+		f.Untested = counts.Untested{Text: "the leader never changed", Feature: sentence.OneLine(strings.Join(plural.Abridge(shards, maxNamed), ", "))}
 	}
 	return f
 }

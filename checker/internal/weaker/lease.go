@@ -23,9 +23,9 @@ func (j *judge) Lease(_ context.Context, g guarantee.Guarantee) (f Finding) {
 	} else {
 		f.count(locks.CountContested(j.Run), "no client asked for a lock while another held it; add clients or raise the rate")
 	}
-	f.Warning = locks.OutlivedLease(j.Run)
+	f.Note = locks.OutlivedLease(j.Run)
 	if outstayed == 0 {
-		f.Caveat = counts.Caveat{Text: "no lock was released after its lease", Feature: g.Text}
+		f.Untested = counts.Untested{Text: "no lock was released after its lease", Feature: g.Text}
 	}
 	return f
 }

@@ -38,7 +38,7 @@ func (j *judge) testedBySteps(ctx context.Context, g guarantee.Guarantee, whole 
 		whole.Evidence = f.Evidence
 	}
 	if g.PerSession && usesSeveralNodes(&run) {
-		whole.Caveat = counts.Caveat{Text: "sessions across nodes, because each node has its own", Feature: g.Text}
+		whole.Untested = counts.Untested{Text: "sessions across nodes, because each node has its own", Feature: g.Text}
 	}
 	return whole
 }

@@ -221,7 +221,7 @@ func (j *judge) AddWins(ctx context.Context, _ guarantee.Guarantee) Finding {
 	f.count(evidence.Elements, "the check needs a remove of an element that the client had seen, and final reads that agree on it")
 	f.Needed = true
 	if f.Holds() && evidence.Conflicts == 0 {
-		f.Caveat = counts.Caveat{Text: "no partition separated an add from a remove", Feature: history.AddWins}
+		f.Untested = counts.Untested{Text: "no partition separated an add from a remove", Feature: history.AddWins}
 	}
 	return f
 }

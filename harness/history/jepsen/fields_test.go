@@ -22,7 +22,7 @@ func verdictOf(t *testing.T, text string, o jepsen.Options) string {
 		model = checker.BankOf(checker.BankRules{Accounts: len(made.Accounts), Balances: made.Bank.Balances, Total: made.Bank.Total})
 	}
 	result := checker.Check(t.Context(), &history.Run{History: made.History, Events: made.Events}, model, checker.Options{})
-	return fmt.Sprintf("%s: %s%s", result.Judgement(), result.Vacuous, strings.Join(append(result.Warnings, made.Notes...), " "))
+	return fmt.Sprintf("%s: %s%s", result.Judgement(), result.Vacuous, strings.Join(append(result.Notes, made.Notes...), " "))
 }
 
 // An importTest expects what verdictOf returns to start with one text and to contain another.

@@ -103,8 +103,8 @@ func (r *Runner) saveLog(run driverrun.Run, text string, shortened bool) error {
 	return os.WriteFile(filepath.Join(r.logs(), run.LogName()), []byte(r.Secrets.MaskPrinted(text)), 0o666)
 }
 
-// Warnings describes the limits that were reached. Call it after Close.
-func (r *Runner) Warnings() []string {
+// Notes describes the limits that were reached. Call it after Close.
+func (r *Runner) Notes() []string {
 	if r.budget.incomplete == 0 {
 		return nil
 	}

@@ -19,7 +19,7 @@ const (
 	Run = 2 // history.jsonl, nemesis.jsonl and replica logs
 	// Trial is that of trial.json. Since version 5, it lists the default promises of its run.
 	Trial      = 5
-	Result     = 1
+	Result     = 2
 	Comparison = 1
 	Textbook   = 1
 	Probes     = 1

@@ -57,8 +57,8 @@ func Of(run *history.Run, result checker.Result) Summary {
 	if lost := result.LostCommits.Certain; lost > 0 {
 		s.Lost = Lost(lost)
 	}
-	if len(result.Caveats) > 0 {
-		s.NotTested = []string{result.Caveats.String()}
+	if len(result.NotTested) > 0 {
+		s.NotTested = []string{result.NotTested.String()}
 	}
 	if why := result.Why(); why != "" && s.Verdict != Inconclusive {
 		s.NotTested = append(s.NotTested, why)
@@ -79,7 +79,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 	if s.Verdict == Pass && run.IsTrial() && (!scenario || run.Manifest.RatePerSecond > 0) { // Steps alone are too sparse.
 		s.addService(figures)
 	}
-	s.addWarnings(xslices.Filter(result.Warnings, func(text string) bool { return !slices.Contains(warned, text) }))
+	s.addWarnings(xslices.Filter(result.Notes, func(text string) bool { return !slices.Contains(warned, text) }))
 	if violations := result.Foremost(claim); s.Verdict == Fail {
 		if len(violations) > 0 {
 			s.Show(run, violations[0])
@@ -91,7 +91,7 @@ func Of(run *history.Run, result checker.Result) Summary {
 		s.NotTested = append(s.NotTested, "whether "+claims.Durable)
 	}
 	s.AddSome("fault error", figures.Troubles)
-	if s.Verdict == Inconclusive || len(result.Caveats) > 0 {
+	if s.Verdict == Inconclusive || len(result.NotTested) > 0 {
 		s.AddFrequent("skipped", "fault", figures.Skipped)
 	}
 	if s.Verdict == Inconclusive {
@@ -176,7 +176,7 @@ func Faults(byFamily map[string]int) string {
 // addWarnings adds a row for each distinct text.
 func (s *Summary) addWarnings(texts []string) {
 	for _, text := range xslices.Distinct(texts) {
-		s.Add("warning", text)
+		s.Add("note", text)
 	}
 }
 

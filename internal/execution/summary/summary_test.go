@@ -124,7 +124,7 @@ func TestLastLineHasTheWholeVerdict(t *testing.T) {
 func TestEveryWarningIsShown(t *testing.T) {
 	warnings := []string{"first", "second", "third", "fourth", "fifth"}
 	for _, conformance := range []checker.Conformance{checker.AsClaimed, checker.NotAsClaimed, checker.Undecided} {
-		text := Of(&history.Run{}, checker.Result{AsClaimed: conformance, Warnings: warnings}).String()
+		text := Of(&history.Run{}, checker.Result{AsClaimed: conformance, Notes: warnings}).String()
 		for _, warning := range warnings {
 			if !strings.Contains(text, "\nwarning        "+warning) {
 				t.Errorf("the %s warning is missing:\n%s", warning, text)
@@ -170,7 +170,7 @@ func TestOf(t *testing.T) {
 	for want, result := range map[string]checker.Result{
 		"PASS: no violations found in 12 operations\n" + tested +
 			"\nnot tested     some fault families were skipped (loss); whether the data survives a restart of all\n               nodes": {
-			Verdict: checker.Valid, AsClaimed: checker.AsClaimed, Statistics: figures, Caveats: counts.Caveats{counts.Skipped("loss")},
+			Verdict: checker.Valid, AsClaimed: checker.AsClaimed, Statistics: figures, NotTested: counts.NotTested{counts.Skipped("loss")},
 		},
 		"PASS: the violations found (lost commit) are expected, because store does not claim to prevent them\n" +
 			"data loss      at least 2 acknowledged updates\n" + tested: {

@@ -25,7 +25,7 @@ type Description struct {
 	reason   string // for the verdict
 	lost     string // in all seeds; empty unless updates were lost
 	findings []describedFinding
-	// Warnings do not change the verdict. Known has the known findings, and what the seeds have avoided.
+	// Notes do not change the verdict. Known has the known findings, and what the seeds have avoided.
 	warnings []warning
 	known    rows
 	// These say what was not tested: what the user asked for, sometimes assertions, sorts of trial, and fault families.
@@ -91,8 +91,8 @@ func Describe(r Result) Description {
 	if len(r.Avoided) > 0 {
 		d.known.add("avoided", plural.And(counted(r.Avoided, "trial"))+"; in the other trials, a finding can hide a second bug with the same symptom")
 	}
-	if len(r.Caveats) > 0 && r.Trials > 0 {
-		d.caveats = []string{r.Caveats.String()}
+	if len(r.NotTested) > 0 && r.Trials > 0 {
+		d.caveats = []string{r.NotTested.String()}
 	}
 	if len(r.NeverHappened) > 0 {
 		d.neverHeld = []string{"sometimes assertions that never held: " + strings.Join(r.NeverHappened, ", ")}

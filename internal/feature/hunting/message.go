@@ -54,7 +54,7 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 	if result.Page != "" && s.Verdict != summary.Pass {
 		s.Add("all seeds", result.Page)
 	}
-	if s.Verdict == summary.Pass && c.movedToSimulation() && slices.Contains(result.Caveats, counts.Caveat{Text: simlimits.Races}) {
+	if s.Verdict == summary.Pass && c.movedToSimulation() && slices.Contains(result.NotTested, counts.Untested{Text: simlimits.Races}) {
 		s.Next = summary.Row{Label: "in real time", Text: shellwords.Join(append([]string{"go", "test", c.shortPackage(), "-run", c.id.Pattern()}, c.id.BuildFlags()...))}
 	}
 	if s.Verdict == summary.Fail {

@@ -84,7 +84,7 @@ func createPage(dir string, at time.Time) (string, error) {
 
 func (d Description) page(seeds findings.Tally) findings.Hunt {
 	r := d.result
-	page := findings.Hunt{Target: r.Target, Verdict: r.Conformance(), Reason: r.Caveats.Qualify(d.reason), Tally: seeds, Counts: [][]string{
+	page := findings.Hunt{Target: r.Target, Verdict: r.Conformance(), Reason: d.reason, Tally: seeds, Counts: [][]string{
 		{"seeds", plural.Digits(seeds.All.Seeds)}, {"failed", plural.Digits(seeds.All.Failed)}, {"faults injected", plural.Digits(frequency.Total(r.Faults))},
 		{"test time", fmt.Sprintf("%.0f s", r.TestTime.Seconds())}, {"real time", fmt.Sprintf("%.1f s", r.Elapsed.Seconds())},
 	}}

@@ -33,8 +33,8 @@ type Result struct {
 	lossySeeds  int // that contribute to it
 	// Promises are those of all seeds. One is broken if any seed broke it, and otherwise held if it held in any.
 	Promises checker.Promises
-	// Caveats are what the hunt was asked to test and no seed did.
-	Caveats counts.Caveats
+	// NotTested are what the hunt was asked to test and no seed did.
+	NotTested counts.NotTested
 
 	// Trials counts the seeds that ran to a verdict or crashed a node.
 	Trials int

@@ -346,7 +346,7 @@ func (t *tally) result() Result {
 	result.addPromises(t.promises)
 	result.Elapsed, result.Findings = time.Since(t.began), slices.Concat(t.races, mergeGroups(t.groups))
 	if !t.violated() { // otherwise the hunt may have stopped after any number of seeds
-		result.Caveats = t.workloads.refine(t.caveats.standing())
+		result.NotTested = t.workloads.refine(t.caveats.standing())
 	}
 	result.NeverHappened = xslices.Filter(slices.Sorted(maps.Keys(t.sometimes)), func(name string) bool { return !t.sometimes[name] })
 	return result

@@ -24,20 +24,20 @@ func (w workloadTally) add(workload string, seed uint64, trial checker.Promises)
 
 // refine adds what no trial of a workload tested to a hunt's caveats, in place of those that name only the promise. That
 // is not needed for a single workload.
-func (w workloadTally) refine(caveats counts.Caveats) counts.Caveats {
+func (w workloadTally) refine(caveats counts.NotTested) counts.NotTested {
 	if len(w) < 2 {
 		return caveats
 	}
-	caveats = slices.DeleteFunc(caveats, func(c counts.Caveat) bool { return c.Text == claims.Unchecked })
+	caveats = slices.DeleteFunc(caveats, func(c counts.Untested) bool { return c.Text == claims.Unchecked })
 	for _, workload := range slices.Sorted(maps.Keys(w)) {
 		totals := xslices.Map(*w[workload], func(total *promises.Total) checker.Promise { return total.Promise })
 		if promises.TestedTooLittle(totals) {
-			caveats = append(caveats, counts.Caveat{Text: "no trial of some workloads tested enough", Feature: workload})
+			caveats = append(caveats, counts.Untested{Text: "no trial of some workloads tested enough", Feature: workload})
 			continue
 		}
 		for _, p := range totals {
 			if p.Named && p.Status == checker.NotChecked {
-				caveats = append(caveats, counts.Caveat{Text: fmt.Sprintf("%q was not checked for some workloads", p.Name), Feature: workload})
+				caveats = append(caveats, counts.Untested{Text: fmt.Sprintf("%q was not checked for some workloads", p.Name), Feature: workload})
 			}
 		}
 	}

@@ -17,7 +17,7 @@ func TestEvidenceCountsForItsOwnWorkload(t *testing.T) {
 	tally.add("register", 2, trial(checker.Held, checker.Held))
 	tally.add("counter", 3, trial(checker.NotChecked, checker.Held))
 	tally.add("set", 4, trial(checker.Held, checker.NotChecked))
-	got := tally.refine(counts.Caveats{{Text: claims.Unchecked, Feature: "converges"}}).String()
+	got := tally.refine(counts.NotTested{{Text: claims.Unchecked, Feature: "converges"}}).String()
 	if want := `"converges" was not checked for some workloads (counter); no trial of some workloads tested enough (set)`; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -30,7 +30,7 @@ func Advice(claim history.Claim, result checker.Result) (rows []summary.Row) {
 		add("for a smaller search, return rashomontest.Definite errors where possible; with a Model, also set ReadOnly, and use Draw.Key or RunKey")
 	}
 	missedDisks := func(f history.Family) bool {
-		return f.OnDisks() && slices.Contains(result.Caveats, counts.Unreached(f.Name))
+		return f.OnDisks() && slices.Contains(result.NotTested, counts.Unreached(f.Name))
 	}
 	if !failed && slices.ContainsFunc(history.Families, missedDisks) {
 		add("store data in Node.Data, or mount a container's volume at the data directory")

@@ -16,7 +16,7 @@ func TestAdviceNamesFieldsOfSystem(t *testing.T) {
 		"System.Timeouts.Recovery": {AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{{Anomaly: anomaly.NoRecovery}}},
 		"System.Timeouts.Settle":   {AsClaimed: checker.Undecided, Statistics: statistics.Statistics{Settling: -1}},
 		"rashomontest.Definite":    {AsClaimed: checker.Undecided, Verdict: checker.Unknown, KeysUnknown: 1},
-		"Node.Data":                {AsClaimed: checker.AsClaimed, Caveats: counts.Caveats{counts.Unreached("powerloss")}},
+		"Node.Data":                {AsClaimed: checker.AsClaimed, NotTested: counts.NotTested{counts.Unreached("powerloss")}},
 	} {
 		if got := Advice(history.Claim{}, result); len(got) != 1 || !strings.Contains(got[0].Text, want) {
 			t.Errorf("got %q, want one row with %s", got, want)

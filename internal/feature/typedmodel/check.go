@@ -60,7 +60,7 @@ func (w *Workload) Recheck(ctx context.Context, run *history.Run, options checke
 		if result.KeysInvalid > 0 && w.check(ctx, run, options, &loader{workload: w, latest: true}).KeysInvalid == 0 {
 			return undecided(ctx, run, options, errors.New(advice))
 		}
-		result.Warnings = append(result.Warnings, "The verdict may differ from Porcupine's, because "+advice+".")
+		result.Notes = append(result.Notes, "The verdict may differ from Porcupine's, because "+advice+".")
 	}
 	if values.worst == exact || result.Verdict == checker.Unknown {
 		return result
@@ -117,10 +117,10 @@ func (w *Workload) check(ctx context.Context, run *history.Run, options checker.
 		withholdPass(&result, claims.TestedEnough, result.Vacuous)
 	}
 	if result.KeysInvalid > 0 && len(updates) == 0 {
-		result.Warnings = append(result.Warnings, "The model accepted no update. Check that Input and Run return the types that it expects.")
+		result.Notes = append(result.Notes, "The model accepted no update. Check that Input and Run return the types that it expects.")
 	}
 	if r.dropped > 0 {
-		result.Warnings = append(result.Warnings, "The model's Partition left out "+plural.Count(r.dropped, "acknowledged operation")+", which went unchecked.")
+		result.Notes = append(result.Notes, "The model's Partition left out "+plural.Count(r.dropped, "acknowledged operation")+", which went unchecked.")
 	}
 	for i := range result.Violations {
 		r.label(&result.Violations[i])

@@ -196,8 +196,8 @@ var decidingCases = xslices.FlatMap(family.All, func(row *family.Row) []caseKey 
 func (s System) untested(runs []view.Cleaned) []string {
 	lines := slices.Concat(s.missing, s.missingClockCase(runs))
 	promises := xslices.FlatMap(runs, func(e view.Cleaned) []checker.Promise { return e.Result.Promises })
-	caveats := counts.Caveats(xslices.FlatMap(runs, func(e view.Cleaned) []counts.Caveat { return e.Result.Caveats }))
-	caveats = slices.DeleteFunc(caveats, func(c counts.Caveat) bool { // promises get lines of their own
+	caveats := counts.NotTested(xslices.FlatMap(runs, func(e view.Cleaned) []counts.Untested { return e.Result.NotTested }))
+	caveats = slices.DeleteFunc(caveats, func(c counts.Untested) bool { // promises get lines of their own
 		return slices.ContainsFunc(promises, func(p checker.Promise) bool { return p.Name == c.Feature })
 	})
 	if len(caveats) > 0 {

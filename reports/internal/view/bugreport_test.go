@@ -45,7 +45,7 @@ func TestBugReportQuotesUserText(t *testing.T) {
 	e := staleRaft()
 	m, v := &e.Run.Manifest, &e.Result.Violations[0]
 	m.Target, m.Options, m.Command, v.Sentence, v.Witness[0].Error = text, text, text, text, text
-	e.Run.Events[2].Reason, e.Result.Warnings = text, []string{text}
+	e.Run.Events[2].Reason, e.Result.Notes = text, []string{text}
 	report := bugReportOf(t, e)
 	for _, want := range []string{"- **Target:** ```` " + cleaned + " ````\n", "\n\n```` " + cleaned + " ````\n\n", "\n\n````text\np3 on n4", "````sh\n" + cleaned + "\n````\n"} {
 		if !strings.Contains(report, want) {

@@ -358,7 +358,7 @@ func tally(counts map[string]int) string {
 }
 
 const (
-	warningPrefix    = "Warning: "
+	notePrefix       = "Note: "
 	faultErrorPrefix = "Fault error: "
 )
 
@@ -379,9 +379,12 @@ func Notes(e Cleaned) []string {
 	if e.Result.KeysUnknown > 0 {
 		notes = append(notes, fmt.Sprintf("%s of %s could not be checked completely.", Count(e.Result.KeysUnknown), Counted(e.Result.Keys, "key")))
 	}
+	if len(e.Result.NotTested) > 0 {
+		notes = append(notes, "Not tested: "+e.Result.NotTested.String()+".")
+	}
 	s := e.Result.Statistics
 	return slices.Concat(notes,
-		Lines(e.Result.Warnings, maxNotes, "… and %s.", "more warning", func(warning string) string { return warningPrefix + warning }),
+		Lines(e.Result.Notes, maxNotes, "… and %s.", "more note", func(note string) string { return notePrefix + note }),
 		Lines(s.Troubles, maxNotes, "… and %s.", "more fault error", func(trouble string) string { return faultErrorPrefix + trouble }),
 		Lines(slices.Sorted(maps.Keys(s.Skipped)), maxReasons, "… and more faults were skipped for %s.", "other reason", func(reason string) string {
 			return fmt.Sprintf("%s skipped: %s", Counted(s.Skipped[reason], "fault"), reason)

@@ -18,7 +18,7 @@ type conclusion struct {
 
 func conclude(e Cleaned) conclusion {
 	reason := summary.Reason([]summary.Entry{summary.Entry(e.Unclean)})
-	return conclusion{summary.Verdict(e.Result.AsClaimed), e.Result.Caveats.Qualify(Clean(reason, 1200))}
+	return conclusion{summary.Verdict(e.Result.AsClaimed), Clean(reason, 1200)}
 }
 
 // keyCounts are the few metrics shown next to the verdict, as pairs of name and value.
@@ -67,11 +67,11 @@ func (s System) Groups() (groups []group) {
 	return groups
 }
 
-// LeadNote is the note that stays visible when the notes are collapsed: the first warning or
+// LeadNote is the note that stays visible when the notes are collapsed: the first of the result, or the first
 // fault error, if there is one. The system must have notes.
 func (s System) LeadNote() string {
 	starting := func(prefix string) string {
 		return xslices.Find(s.Notes, func(note string) bool { return strings.HasPrefix(note, prefix) })
 	}
-	return cmp.Or(starting(warningPrefix), starting(faultErrorPrefix), s.Notes[0])
+	return cmp.Or(starting(notePrefix), starting(faultErrorPrefix), s.Notes[0])
 }

@@ -100,8 +100,8 @@ func TestIdleDeletesAreFoundOrListed(t *testing.T) {
 			if !deletes && c.unused == "" {
 				want = checker.NotAsClaimed
 			}
-			if result.AsClaimed != want || !strings.Contains(result.Caveats.String(), c.unused) {
-				t.Errorf("%+v, deletes work: %v: got %s (%s), with the caveats %q", c, deletes, result.AsClaimed, result.Why(), result.Caveats)
+			if result.AsClaimed != want || !strings.Contains(result.NotTested.String(), c.unused) {
+				t.Errorf("%+v, deletes work: %v: got %s (%s), with the caveats %q", c, deletes, result.AsClaimed, result.Why(), result.NotTested)
 			}
 		}
 	}

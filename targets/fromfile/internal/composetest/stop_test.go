@@ -37,9 +37,9 @@ func TestStopsInDocker(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		warned := strings.Contains(strings.Join(result.Warnings, "\n"), "sh does not pass the stop signal on to redis-server")
+		warned := strings.Contains(strings.Join(result.Notes, "\n"), "sh does not pass the stop signal on to redis-server")
 		if result.AsClaimed != checker.AsClaimed || warned != warns {
-			t.Errorf("%s: got %v and the warnings %q", script, result.AsClaimed, result.Warnings)
+			t.Errorf("%s: got %v and the warnings %q", script, result.AsClaimed, result.Notes)
 		}
 	}
 }
