@@ -191,7 +191,6 @@ func (r *Result) addCoverage(run *history.Run, broken bool) {
 	r.NotTested = append(trial.NotTested(run, r.Statistics, r.firstLoss()), r.NotTested...)
 	r.Coverage = append(trial.Coverage(run, r.Statistics, r.firstLoss()), sometimesCoverage(r.Assertions)...)
 	vacuous, warnings := trial.Unreached(run, r.firstLoss())
-	vacuous = cmp.Or(vacuous, trial.UntestedFailover(run, r.Statistics))
 	switch {
 	case vacuous == "":
 	case broken || r.Vacuous != "":
@@ -346,7 +345,6 @@ func (r *Result) judgeTrial(run *history.Run, found trial.Findings) trial.Gaps {
 		r.Statistics.Recovery = -1
 	}
 	r.Uncovered = found.Uncovered
-	r.NoFailover = found.NoFailover()
 	r.leave(found.Gaps.All()...)
 	r.Notes = append(r.Notes, found.Notes(run, r.Statistics)...)
 	r.checkProbes(run)

@@ -22,7 +22,7 @@ func TestFailoverIsTrackedByFamily(t *testing.T) {
 		want            Conformance
 		text            string // in the caveats or the reason
 	}{
-		"too short":     {paced: true, want: Undecided, text: "During 1 partition fault on the leader (longest: 1.500 s), no other node became leader"},
+		"too short":     {paced: true, want: AsClaimed, text: "without causing a failover (partition)"},
 		"fixed timing":  {want: AsClaimed, text: "with the fixed timing, no fault on the leader lasted until a failover (partition)"},
 		"compared":      {during: []history.Event{{Time: 61 * s, Type: history.Skip, Case: cases.Follower}}, want: AsClaimed, text: "without causing a failover (partition)"},
 		"limit reached": {paced: true, during: []history.Event{limit}, want: AsClaimed, text: "without causing a failover (partition)"},

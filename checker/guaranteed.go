@@ -57,7 +57,6 @@ func (r *Result) promiseFrom(claim policy.Policy, g guarantee.Guarantee, f weake
 		p.Detail = f.Detail
 	case f.IsUnexercised(), f.Inapplicable != "":
 		p.waive(reason)
-		p.Unexercised = !f.Excluded
 	default:
 		p.doubt(reason)
 	}

@@ -18,7 +18,7 @@ import (
 var (
 	crashes = []anomaly.Name{anomaly.NodeCrashed, anomaly.NoRestart}
 	// outages are the anomalies of nodes that do not serve.
-	outages = []anomaly.Name{anomaly.NoRecovery, anomaly.NoProgress, anomaly.NoCatchUp, anomaly.WatchStalled}
+	outages = []anomaly.Name{anomaly.NoRecovery, anomaly.NoProgress, anomaly.NoFailover, anomaly.NoCatchUp, anomaly.WatchStalled}
 )
 
 // lookingPastKnown returns the run as its model should check it. A model may stop at the first violation of a key that

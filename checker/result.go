@@ -128,10 +128,6 @@ type Result struct {
 	Guarantees []guarantees.Result `json:"guarantees,omitempty"`
 	// NotTested is what the run left out, although it could have been tested. None of it is a promise.
 	NotTested counts.NotTested `json:"not_tested,omitempty"`
-	// NoFailover is the longest time in which a minority was cut off, paused or down, and the other nodes served no update
-	// for the whole failover timeout. It is zero if there was none, or the target declares that it has no failover. It
-	// changes no verdict, because a fixed primary may be intended.
-	NoFailover statistics.Outage `json:"no_failover,omitzero"`
 	// Notes are sentences on how the run went. They say nothing against the system.
 	Notes []string `json:"notes,omitempty"`
 	// Model is what the history was held against: "register", "set", ….

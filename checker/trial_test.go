@@ -320,9 +320,9 @@ func TestFaultsTooShort(t *testing.T) {
 				{Time: 52 * time.Second, Type: history.Heal, Fault: 1, Family: "kill", Leader: test.leader},
 			}, run.Events...)
 			result := Check(t.Context(), run, Register, Options{})
-			want := "During 1 fault on the leader (longest: 2.000 s), no other node became leader. If this system elects leaders, the faults were too short: a failover needs a run without fixed timing, or a longer one with an interval of 8s (--interval, Schedule.Interval)."
-			if test.warns != (len(result.Notes) == 1 && result.Notes[0] == want) || len(result.Notes) > 1 {
-				t.Errorf("warns %q", result.Notes)
+			const want = "with the fixed timing, no fault on the leader lasted until a failover (kill)"
+			if got := result.NotTested.String(); test.warns != strings.Contains(got, want) {
+				t.Errorf("not tested: %q", got)
 			}
 			if result.AsClaimed == Undecided {
 				t.Errorf("a warning changed the verdict: %s", result.Reason)

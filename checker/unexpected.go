@@ -24,3 +24,8 @@ func (r Result) Unexpected(claim history.Claim) (names []string) {
 	slices.SortStableFunc(names, func(a, b string) int { return slices.Index(byTime, a) - slices.Index(byTime, b) })
 	return slices.Concat(names, ofGuarantees)
 }
+
+// Shows reports whether the result has a violation with this name, even if the claim allows it.
+func (r Result) Shows(name anomaly.Name) bool {
+	return slices.ContainsFunc(r.Violations, func(v anomaly.Violation) bool { return v.Anomaly == name })
+}

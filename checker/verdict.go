@@ -69,6 +69,8 @@ func promiseOf(run *history.Run, claim policy.Policy, v anomaly.Violation) strin
 		return claims.Answers
 	case v.Anomaly == anomaly.NoRecovery || v.Anomaly == anomaly.NoProgress:
 		return claims.Serves
+	case v.Anomaly == anomaly.NoFailover:
+		return claims.FailsOver
 	case isEvent(v):
 		return claims.Healthy
 	}
@@ -182,6 +184,9 @@ func (r *Result) implicit(run *history.Run, claim policy.Policy, data dataCheck,
 			serves.Detail = "apart from " + plural.And(crashed) + ", which crashed"
 		}
 		promises = append(promises, serves, counted(claims.Healthy, len(run.Nodes()), "node", ""))
+		if r.Shows(anomaly.NoFailover) && !claim.Allows(anomaly.NoFailover) {
+			promises = append(promises, counted(claims.FailsOver, len(run.Nodes()), "node", ""))
+		}
 	}
 	return promises
 }

@@ -124,21 +124,22 @@ func TestProbeWithoutALeaderIsNoSource(t *testing.T) {
 	}
 }
 
-func TestPassSaysWhatFailoverWasNotTested(t *testing.T) {
+func TestResultSaysWhatFailoverWasNotTested(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*harness.Trial)
 		caveat string
 		phase  time.Duration
+		fails  bool
 	}{
-		"fixed duration": {func(trial *harness.Trial) { trial.Duration = 10 * time.Second }, "with the fixed timing, no fault on the leader lasted until a failover", 10 * time.Second},
-		"limit reached":  {func(trial *harness.Trial) { trial.Timeouts.Failover = 5 * time.Second }, "removed the leader without causing a failover", 30 * time.Second},
-		"declared":       {func(trial *harness.Trial) { trial.Target.NoFailover = true }, "", 20 * time.Second},
-		"no knowledge":   {func(trial *harness.Trial) { trial.Target.Leader = nil }, "", 65 * time.Second},
+		"fixed duration": {func(trial *harness.Trial) { trial.Duration = 10 * time.Second }, "with the fixed timing, no fault on the leader lasted until a failover", 10 * time.Second, false},
+		"limit reached":  {func(trial *harness.Trial) { trial.Timeouts.Failover = 5 * time.Second }, "removed the leader without causing a failover", 30 * time.Second, true},
+		"declared":       {func(trial *harness.Trial) { trial.Target.NoFailover = true }, "", 20 * time.Second, false},
+		"no knowledge":   {func(trial *harness.Trial) { trial.Target.Leader = nil }, "", 65 * time.Second, true},
 	} {
 		recorded, result := runPrimary(t, &primarySystem{}, c.change)
 		ofFailover := func(caveat counts.Untested) bool { return strings.Contains(caveat.Text, "failover") }
 		caveats := counts.NotTested(xslices.Filter(result.NotTested, ofFailover)).String()
-		if result.AsClaimed != checker.AsClaimed || !strings.Contains(caveats, c.caveat) || (caveats == "") != (c.caveat == "") || (faultsPhase(recorded)-c.phase).Abs() > 3*time.Second {
+		if (result.AsClaimed != checker.AsClaimed) != c.fails || !strings.Contains(caveats, c.caveat) || (caveats == "") != (c.caveat == "") || (faultsPhase(recorded)-c.phase).Abs() > 3*time.Second {
 			t.Errorf("%s: the faults took %v, with caveats %q\n%s", name, faultsPhase(recorded), caveats, harness.Summary(recorded, result))
 		}
 	}

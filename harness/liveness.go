@@ -25,7 +25,7 @@ type Liveness struct {
 // liveness returns the check for a stage. It gives up when ctx ends.
 func (t *trialPlan) liveness(ctx context.Context, waiter *recovery.Waiter, s source) *Liveness {
 	return &Liveness{
-		Claim:    t.policy.Available(),
+		Claim:    t.tolerated(),
 		Possible: func() error { return t.livenessPossible(ctx, s, waiter.Load.Members.Changing()) },
 		Await:    func(quorum []cluster.Node) { waiter.AwaitQuorum(ctx, quorum) },
 	}
@@ -33,8 +33,8 @@ func (t *trialPlan) liveness(ctx context.Context, waiter *recovery.Waiter, s sou
 
 func (t *trialPlan) livenessPossible(ctx context.Context, s source, changing bool) error {
 	switch {
-	case t.policy.Available() == "":
-		return fmt.Errorf("%s does not claim to be available with a majority (Claim.Available)", t.Target)
+	case t.tolerated() == "":
+		return fmt.Errorf("%s declares that it has no failover, and does not claim to be available with a majority", t.Target)
 	case !s.pinned:
 		return errors.New("it needs a client, or a quick load that uses only the address that it is given")
 	case ctx.Err() != nil:

@@ -33,7 +33,7 @@ func (t *trialPlan) longestStart() time.Duration {
 // longestFaults covers the faults phase with its waits.
 func (t *trialPlan) longestFaults() time.Duration {
 	_, duration := t.faultsForClaim()
-	failovers := pacing.MaxWaits * t.failoverTimeout()
+	failovers := pacing.MaxWaits*t.failoverTimeout() + pacing.MaxExtension
 	recorded := xslices.Sum(t.Waits, func(wait history.Wait) time.Duration { return wait.Length })
 	longest := duration + failovers + t.longestRestart() + recorded
 	if t.automatic.duration { // for reading the replicas

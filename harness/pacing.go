@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
+	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
@@ -45,12 +46,13 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) 
 	if p.trial.policy.Needs(guarantee.Leaders) {
 		overlap = p.trial.limits().Outlasted(guarantee.Leaders) + overlapMargin
 	}
-	if p.trial.policy.Available() == "" {
+	if p.trial.policy.Available() == "" { // Otherwise, outages count during faults too.
 		bound = p.trial.limits().Outlasted(guarantee.LongFault)
 	}
 	pacer := pacing.New(pacing.Config{
 		Began: began, Ledger: p.recovery.Ledger, Extends: extends, Allowance: allowance, Undecided: p.recovery.Undecided, Bound: bound,
 		Overlap: overlap, Led: s.led,
+		Outlast: p.trial.longAbsence(), MustSurvive: p.mustSurvive, Aftereffects: p.recovery.Aftereffects,
 		Limit: p.trial.failoverTimeout(), LimitText: p.trial.describeTimeout("Failover", p.trial.failoverTimeout()),
 		Recovery: p.recoveryTimeout, Timeout: p.measured.timeout, Waits: p.trial.Waits, Kinds: s.kinds(),
 		Stateless: p.trial.frontNodes(), HasLeader: p.leaders != nil, NoFailover: p.trial.Target.NoFailover,
@@ -69,6 +71,29 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) 
 		}
 	}
 	p.current.Store(pacer)
+}
+
+// tolerated returns the faults under which the system must serve, or "".
+func (t *trialPlan) tolerated() history.Availability { return t.policy.Tolerated(!t.Target.NoFailover) }
+
+// mustSurvive reports whether a fault leaves the nodes that the system needs.
+func (p *faultPacer) mustSurvive(fault history.Event) bool {
+	return calm.LeavesMajority(p.trial.layout.Topology, p.load.Members.Nodes(), fault, p.trial.tolerated())
+}
+
+// longAbsence returns how long an absence must last to test the claimed bound on outages, or 0 if none has to.
+// Under a claim of availability, the schedule opens with such absences instead.
+func (t *trialPlan) longAbsence() time.Duration {
+	const longestBound = time.Minute
+	bound := t.policy.Bound(guarantee.LongFault)
+	if bound == 0 || bound > longestBound || t.policy.Available() != "" {
+		return 0
+	}
+	length := bound + max(bound/10, time.Second)
+	if !t.affordsFaults(t.Duration + length) {
+		return 0
+	}
+	return length
 }
 
 // inform passes a completed operation to the pacer.

@@ -123,7 +123,7 @@ func TestPacingGivesUpOnASystemThatNeverFailsOver(t *testing.T) {
 		t.Errorf("the faults phase took %v, want 20 s and two holds of 10 s", got)
 	}
 	const limit = "no failover within the failover timeout of 10s (--failover-timeout"
-	if !strings.Contains(recorded.Timing(), limit) || !strings.Contains(strings.Join(result.Notes, " "), limit) {
+	if !strings.Contains(recorded.Timing(), limit) || !result.Shows(anomaly.NoFailover) {
 		t.Errorf("the limit is not reported:\n%s", harness.Summary(recorded, result))
 	}
 }

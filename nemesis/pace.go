@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 )
 
@@ -25,7 +27,7 @@ func (p *player) pace(ctx context.Context, s *step) bool {
 		if p.anotherCutFollows(*s) {
 			next.Detail = pacing.AnotherCutFollows
 		}
-		p.postponed += p.stage.Pace(ctx, next)
+		p.postponed += p.awaitStage(ctx, next)
 	}
 	s.fault.begin += p.postponed
 	s.fault.end += p.postponed
@@ -34,6 +36,28 @@ func (p *player) pace(ctx context.Context, s *step) bool {
 		p.inForce[f.number] = f
 	}
 	return ctx.Err() == nil
+}
+
+// longHold is how long a fault is held before the clocks that are wrong in the background are set right.
+const longHold = 30 * time.Second
+
+// awaitStage calls the stage's Pace. Time with a wrong clock does not count against a failover, so a long hold ends the
+// background faults.
+func (p *player) awaitStage(ctx context.Context, next history.Event) (postponed time.Duration) {
+	background := xslices.Filter(p.others(0), func(f fault) bool { return f.background })
+	if next.Type != history.Heal || len(background) == 0 {
+		return p.stage.Pace(ctx, next)
+	}
+	stop := concurrently.Start(ctx, func(holding context.Context) {
+		if !concurrently.Sleep(holding, longHold) {
+			return
+		}
+		for _, f := range background {
+			p.heal(ctx, f.number)
+		}
+	})
+	defer stop()
+	return p.stage.Pace(ctx, next)
 }
 
 // announce passes the time of the next step to the stage, ignoring background faults. Nobody knows when a fault's

@@ -96,7 +96,7 @@ type System struct {
 	Leader func(ctx context.Context, address string) (leads bool, err error)
 	// LeaderOnly declares that only the leader serves clients. They are then moved until they find it.
 	LeaderOnly bool
-	// NoFailover declares that no node takes over from another, so that faults need not wait for that.
+	// NoFailover declares that no node takes over from another, so that no failover is awaited or required.
 	NoFailover bool
 
 	// Model, if not nil, replaces the built-in workloads by a model of your own; see [Porcupine]. The client then needs

@@ -33,7 +33,6 @@ var resultFields = map[string]string{
 	"diverged":           "For each replica that ended behind another one, the least number of acknowledged updates that it lacks.",
 	"guarantees":         "The result for each guarantee that the target claims.",
 	"caveats":            "What the trial was asked to test and did not, such as skipped fault families.",
-	"no_failover":        "The longest time in which a minority was away, and the other nodes served no update for the whole failover timeout. It changes no verdict.",
 	"warnings":           "Problems that weaken the run but do not change the verdict.",
 	"model":              "The model that the history was checked against, such as register or set.",
 	"took_ns":            "Duration of the check.",

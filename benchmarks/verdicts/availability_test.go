@@ -69,28 +69,39 @@ type availabilityCell struct {
 }
 
 var (
-	stuck    = forwarder{failover: forever}
-	bounded  = history.Claim{Guarantees: []string{"unavailable for at most 10s"}}
-	majority = history.Claim{Available: history.WithMajority}
-	claimed  = history.Claim{Available: history.WithMajority, Guarantees: bounded.Guarantees}
-	// A pass without a failover says so first, and then what settles it.
-	noFailover = []string{"operations, but no failover: the other nodes served nothing for 4", "available: majority", "failover: false"}
+	stuck       = forwarder{failover: forever}
+	stuckLeader = forwarder{failover: forever, namesLeader: true}
+	generous    = history.Claim{Guarantees: []string{"unavailable for at most 1m"}}
+	partial     = history.Claim{Available: history.WithPartialPartitions}
+	bounded     = history.Claim{Guarantees: []string{"unavailable for at most 10s"}}
+	majority    = history.Claim{Available: history.WithMajority}
+	claimed     = history.Claim{Available: history.WithMajority, Guarantees: bounded.Guarantees}
+	// The failure ends with the line that declares it intended.
+	noFailover = []string{"the other nodes served nothing for 4", "If that is intended, add NoFailover: true to the Target."}
 )
 
 var availabilityCells = map[string]availabilityCell{
 	"failover":                 {forwarder: forwarder{failover: 8 * time.Second}, faults: "partition:n1,kill:n1", want: pass, omits: "failover"},
 	"failover, claimed":        {forwarder: forwarder{failover: 3 * time.Second, namesLeader: true}, faults: "partition,kill", claim: claimed, want: pass, says: []string{"held"}, omits: "failover"},
 	"failover, bounded":        {forwarder: forwarder{failover: 8 * time.Second}, faults: "partition:n1", claim: bounded, want: pass, says: []string{"held"}, omits: "failover"},
-	"none when cut off":        {forwarder: stuck, faults: "partition", want: pass, says: append(noFailover, "n1 was cut off")},
-	"none when killed":         {forwarder: stuck, faults: "kill:one", want: pass, says: append(noFailover, "n1 was down")},
-	"none, leader named":       {forwarder: forwarder{failover: forever, namesLeader: true}, faults: "partition", want: pass, says: noFailover},
-	"none only when cut off":   {forwarder: forwarder{failover: time.Second, cutFailover: forever}, faults: "partition:one,kill:one", want: pass, says: noFailover},
-	"none, bounded":            {forwarder: stuck, faults: "partition", claim: bounded, want: pass, says: append(noFailover, "holds for failovers"), omits: "held"},
-	"none, only available":     {forwarder: stuck, faults: "partition", claim: majority, want: pass, says: noFailover},
-	"none, claimed":            {forwarder: stuck, faults: "partition", claim: claimed, want: fail, says: []string{"unavailable for at most 10s"}, omits: "should fail over"},
+	"none when cut off":        {forwarder: stuck, faults: "partition", want: fail, says: append(noFailover, "n1 was cut off")},
+	"none when killed":         {forwarder: stuck, faults: "kill:one", want: fail, says: append(noFailover, "n1 was down")},
+	"none, leader named":       {forwarder: stuckLeader, faults: "partition", want: fail, says: noFailover},
+	"none only when cut off":   {forwarder: forwarder{failover: time.Second, cutFailover: forever}, faults: "partition:one,kill:one", want: fail, says: noFailover},
+	"none, bounded":            {forwarder: stuck, faults: "partition", claim: bounded, want: fail, says: []string{"unavailable for at most 10s", "add NoFailover: true"}},
+	"none, only available":     {forwarder: stuck, faults: "partition", claim: majority, want: fail, says: noFailover},
+	"none, claimed":            {forwarder: stuck, faults: "partition", claim: claimed, want: fail, says: []string{"unavailable for at most 10s"}},
 	"none, declared":           {forwarder: stuck, faults: "partition", claim: bounded, noFailover: true, want: pass, says: []string{"held"}, omits: "failover"},
-	"none under a one-way cut": {forwarder: forwarder{failover: forever, namesLeader: true}, faults: "partition:leader-deaf", want: pass, says: append(noFailover, "n1 was partly cut off")},
+	"none, allowed":            {forwarder: stuck, faults: "partition", claim: history.Claim{Allow: []string{"no failover"}}, want: pass},
+	"none under a one-way cut": {forwarder: stuckLeader, faults: "partition:leader-deaf", want: pass, omits: "No node took over"},
+	"one-way cut, claimed":     {forwarder: stuckLeader, faults: "partition:leader-deaf", claim: partial, want: fail, says: append(noFailover, "n1 was partly cut off")},
 	"none without a majority":  {forwarder: stuck, faults: "kill:n1,n2:for=50s", want: pass, omits: "no failover"},
+	"none, liveness":           {forwarder: stuckLeader, faults: "kill:leader:for=2s:every=4s,liveness", want: fail, says: []string{"no progress"}},
+	"none, clocks set right":   {forwarder: stuckLeader, faults: "kill:leader,clock", want: fail, says: noFailover},
+	"too slow":                 {forwarder: forwarder{failover: 50 * time.Second, namesLeader: true}, faults: "kill:leader", want: fail, says: noFailover},
+	"slow, within the bound":   {forwarder: forwarder{failover: 50 * time.Second, namesLeader: true}, faults: "kill:leader", claim: generous, want: pass, says: []string{"held"}},
+	"slower than the bound":    {forwarder: forwarder{failover: 15 * time.Second, namesLeader: true}, faults: "kill", claim: bounded, want: fail, says: []string{"unavailable for at most 10s"}},
+	"an absence tests a bound": {forwarder: forwarder{namesLeader: true}, faults: "partition,kill", claim: bounded, want: pass, says: []string{"held"}, omits: "outlasted the bound"},
 
 	"nearly all fail":         {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(95 %) failed"}},
 	"nine in ten fail":        {forwarder: forwarder{failing: 18}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(90 %) failed"}},
@@ -100,10 +111,10 @@ var availabilityCells = map[string]availabilityCell{
 	"nearly all runs fail":    {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", parallel: 1, want: fail, says: []string{"n2 did not recover"}},
 	"runs fail everywhere":    {forwarder: forwarder{failing: 19, everywhere: true}, faults: "partition:n3:reset", parallel: 3, want: fail, says: []string{"did not recover"}},
 	"runs recover":            {forwarder: forwarder{failing: 19, everywhere: true, heals: 50 * time.Second}, faults: "partition:n3:reset", parallel: 3, want: pass, omits: "recover"},
-	"no failover for runs":    {forwarder: stuck, faults: "kill:n1", parallel: 1, want: pass, says: []string{"no failover"}},
+	"no failover for runs":    {forwarder: stuck, faults: "kill:n1", parallel: 1, want: fail, says: []string{"no failover"}},
 	"runs stay at the leader": {forwarder: forwarder{failover: forever, needsNoQuorum: true}, faults: "partition:leader", parallel: 1, want: pass, says: []string{"all updates went to n1"}},
 	"runs stay, claimed":      {forwarder: forwarder{failover: forever, needsNoQuorum: true}, faults: "partition:leader", claim: claimed, parallel: 1, want: pass, says: []string{"no update went to the majority"}, omits: "held"},
-	"slow runs, short kills":  {forwarder: stuck, faults: "kill:one", parallel: 1, rate: 3, want: pass, says: []string{"no failover"}},
+	"slow runs, short kills":  {forwarder: stuck, faults: "kill:one", parallel: 1, rate: 3, want: fail, says: []string{"no failover"}},
 	"fail for a while":        {forwarder: forwarder{failing: 19, heals: 50 * time.Second}, faults: "partition:n3:reset", want: pass, omits: "recover"},
 	"slower than the timeout": {forwarder: forwarder{latency: 400 * time.Millisecond}, faults: "partition:n3:reset,kill:n3", want: pass, omits: "not recover"},
 	"only leader, fails":      {forwarder: forwarder{failing: 19, everywhere: true, leaderOnly: true}, faults: "partition:n3:reset", want: fail, says: []string{"n1 did not recover"}},
@@ -127,9 +138,6 @@ func TestAvailability(t *testing.T) {
 			text = strings.ReplaceAll(text, run.Dir, "")
 			if result.AsClaimed != c.want {
 				t.Errorf("got %s, want %s: %s", result.AsClaimed, c.want, text)
-			}
-			if said := strings.Contains(text, "but no failover"); result.AsClaimed == pass && said != (result.NoFailover.Length > 0) {
-				t.Errorf("NoFailover is %+v: %s", result.NoFailover, text)
 			}
 			for _, words := range c.says {
 				if !strings.Contains(text, words) {

@@ -31,7 +31,8 @@ type Claim struct {
 	// Known has findings that do not fail a run, each with the reason. A key is the "finding" row of a failure, such
 	// as "stale read after pause". Most seeds of a hunt avoid the events that these need.
 	Known map[string]string `json:"known,omitempty"`
-	// Available names the faults under which the target keeps serving. The liveness check needs it.
+	// Available names the faults under which the target keeps serving. The default is WithMajority,
+	// unless the target has NoFailover.
 	Available Availability `json:"available,omitempty"`
 	// POSIX promises durability on every file system that follows POSIX, and not only on ext4. A hunt then
 	// fails, instead of warning, if a violation needs a file name that was not synced to be lost.

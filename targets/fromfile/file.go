@@ -81,7 +81,7 @@ type file struct {
 	Roles           []role            `json:"roles,omitempty" jsonschema:"node roles, in start order, for clusters whose nodes are not all alike"`
 	Leader          inquiry           `json:"leader,omitempty" jsonschema:"step that asks a node whether it is the leader (answer ok, ok TERM, ok SHARD=TERM for each of its shards, or no), or client to ask the client program"`
 	Downgrade       *bool             `json:"downgrade,omitempty" jsonschema:"false if nodes cannot return to the old version once all have run the new one (default: true)"`
-	Failover        *bool             `json:"failover,omitempty" jsonschema:"false if no node takes over from another, so that faults never wait for a failover (default: true)"`
+	Failover        *bool             `json:"failover,omitempty" jsonschema:"false if no node takes over from another, so that no failover is awaited or required (default: true)"`
 	Tombstones      duration          `json:"tombstone-lifetime,omitempty" jsonschema:"how long the system remembers a delete, such as 10m; hunts keep no node away for longer (default: for ever)"`
 	LeaderOnly      bool              `json:"leader-only,omitempty" jsonschema:"whether only the leader serves clients; the harness then moves clients from node to node until they find it"`
 	Members         *members          `json:"members,omitempty" jsonschema:"steps that add, remove and list cluster members"`

@@ -20,8 +20,8 @@ func TestNoFailoverIsExpectedOfTheOnlyCandidate(t *testing.T) {
 				{Type: history.Heal, Time: 2 * time.Second, Fault: 1, Family: "pause", Shape: "leader", Nodes: []string{"n2"}},
 			},
 		}
-		if got := UntestedFailover(run, statistics.Statistics{}); (got != "") != untested {
-			t.Errorf("beside a node of the role %s: got %q", role, got)
+		if got := untestedFailovers(run, statistics.Statistics{}); (len(got) > 0) != untested {
+			t.Errorf("beside a node of the role %s: got %v", role, got)
 		}
 	}
 }

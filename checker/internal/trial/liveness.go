@@ -107,7 +107,7 @@ func noProgress(run *history.Run) []anomaly.Violation {
 	if example != "" {
 		text += "; example error: " + sentence.OneLine(example)
 	}
-	return []anomaly.Violation{{Anomaly: anomaly.NoProgress, Time: check.Time, Sentence: text + ". If the system needs longer, raise --recovery-timeout."}}
+	return []anomaly.Violation{{Anomaly: anomaly.NoProgress, Time: check.Time, Sentence: text + "." + raiseRecovery}}
 }
 
 // faultsLeft names the faults that were active throughout the check.

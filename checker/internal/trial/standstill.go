@@ -2,70 +2,37 @@ package trial
 
 import (
 	"fmt"
-	"slices"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/failover"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
-// A standstill is the longest time in which a minority was away and no other node took over. It is zero if there was none.
-type standstill struct{ failover.Standstill }
-
-// longestStandstill prefers one that lasted for the whole failover timeout. A shorter one matters only if the harness gave up
-// on it, and no fault of its family caused a failover.
-func longestStandstill(run *history.Run) standstill {
-	all := failover.Standstills(run, policy.Of(run.Manifest.Claim).Available(), 0)
-	return standstill{xslices.Find(all, func(s failover.Standstill) bool {
-		return s.Whole || !failedOverUnder(run, s.Fault.Family)
-	})}
-}
-
-func failedOverUnder(run *history.Run, family string) bool {
-	return slices.ContainsFunc(eventsOf(run, history.Failover), func(seen history.Event) bool {
-		return slices.ContainsFunc(run.Events, func(e history.Event) bool {
-			return e.Type == history.Inject && e.Fault == seen.Fault && e.Family == family
-		})
-	})
-}
-
-// unobservedFailover warns of a wait for a failover that no request could have seen.
-func unobservedFailover(run *history.Run) []string {
-	fault, found := failover.Unobserved(run)
-	if !found {
-		return nil
+// noFailover returns a violation for the first time that the majority did not serve while a minority was away. If the
+// harness stalled in each such time, it returns a gap instead.
+func noFailover(run *history.Run) (violations []anomaly.Violation, gaps []string) {
+	claim := policy.Of(run.Manifest.Claim)
+	tolerated := claim.Tolerated(failover.Promised(run.Manifest))
+	if tolerated == history.OnEveryNode { // which is stricter, and has its own check
+		return nil, nil
 	}
-	return []string{fmt.Sprintf("Failover was not tested: during the %s, all updates went to %s. %s",
-		fault, plural.And(fault.Nodes), noFailoverAdvice(run.Manifest))}
-}
-
-// outage returns the value of a result's NoFailover.
-func (s standstill) outage() statistics.Outage {
-	if !s.Whole {
-		return statistics.Outage{}
+	timeout := max(failover.Timeout(run.Manifest), claim.Bound(guarantee.LongFault))
+	for _, s := range failover.Missing(run, tolerated, timeout) {
+		if stalled := calm.Stalled(run, s.Span); stalled > 0 {
+			gaps = []string{fmt.Sprintf("It is unknown whether the system fails over: %s, but the harness itself stalled for %s of that.", s, sentence.Seconds(stalled))}
+			continue
+		}
+		text := fmt.Sprintf("No node took over: from %s on, %s", sentence.Seconds(s.From), s)
+		if s.Error != "" {
+			text += "; example error: " + sentence.OneLine(s.Error)
+		}
+		text += ". If the system needs longer, raise --failover-timeout. " + policy.NoFailover.Advice(run.Manifest)
+		faults := sentence.Faults(run, sentence.Span(s.Span))
+		return []anomaly.Violation{{Anomaly: anomaly.NoFailover, Time: s.To, Circumstances: faults, Sentence: text}}, nil
 	}
-	return statistics.Outage{From: s.From, Length: s.Length(), What: s.String()}
-}
-
-// warnings say what settles whether the system has to fail over.
-func (s standstill) warnings(m history.Manifest) []string {
-	claim := policy.Of(m.Claim)
-	bound := claim.Bound(guarantee.LongFault)
-	breaksClaim := claim.Available() != "" && bound > 0 && s.Length() > bound
-	if s.Length() == 0 || breaksClaim {
-		return nil
-	}
-	if !s.Whole {
-		return []string{fmt.Sprintf("No failover was seen: %s, and then the wait ended (%s). %s", s, s.GaveUp, policy.FailoverAdvice(m))}
-	}
-	limit := ""
-	if s.GaveUp != "" {
-		limit = ": " + s.GaveUp
-	}
-	return []string{fmt.Sprintf("No node took over from %s on%s. %s", sentence.Seconds(s.From), limit, policy.FailoverAdvice(m))}
+	return nil, gaps
 }

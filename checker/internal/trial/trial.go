@@ -26,12 +26,8 @@ type Findings struct {
 	// Unrecovered means that reads or updates still failed on every node when the harness stopped waiting.
 	Unrecovered bool
 
-	standstill           standstill
-	degraded, unobserved []string // warnings
+	degraded, unobserved []string // notes
 }
-
-// NoFailover returns the longest outage in which a minority was away for the whole failover timeout, or zero.
-func (f Findings) NoFailover() statistics.Outage { return f.standstill.outage() }
 
 // Check returns the findings of a trial, which may have clients, drivers or both.
 func Check(whole *history.Run) (f Findings) {
@@ -59,11 +55,11 @@ func Check(whole *history.Run) (f Findings) {
 	outages, _ := EveryNodeAnswers(whole)
 	unrecovered := xslices.FlatMap(loads, func(r *recovery) []anomaly.Violation { return r.violations })
 	leaderless, unawaited := unled(run)
-	f.Violations = slices.Concat(crashes(run, ended), forbiddenLines(run), messageStorms(run), noProgress(paced), outages, unrecovered, leaderless, readBack(run))
+	stuck, stalled := noFailover(paced)
+	f.Violations = slices.Concat(crashes(run, ended), forbiddenLines(run), messageStorms(run), stuck, noProgress(paced), outages, unrecovered, leaderless, readBack(run))
 	f.Gaps, f.Uncovered = gapsOf(run, loads)
-	f.Gaps.Service = slices.Concat(f.Gaps.Service, ended.gaps(), unawaited)
+	f.Gaps.Service = slices.Concat(f.Gaps.Service, ended.gaps(), unawaited, stalled)
 	f.Unrecovered = wait.Detail != "" || loads[0].total
-	f.standstill = longestStandstill(paced)
 	f.unobserved = unobservedFailover(paced)
 	return f
 }
@@ -113,15 +109,8 @@ func gapsOf(run *history.Run, loads []*recovery) (gaps Gaps, uncoveredUpdates in
 
 // Notes say what makes a trial worth less than it seems, but change no verdict.
 func (f Findings) Notes(run *history.Run, s statistics.Statistics) []string {
-	failovers := f.standstill.warnings(run.Manifest)
-	if f.standstill.Length() == 0 {
-		failovers = shortFaults(run, s)
-	}
-	if len(failovers) == 0 {
-		failovers = f.unobserved
-	}
 	return slices.Concat(
-		forcedStopWarning(run), failovers, unservedFaults(run), f.degraded, fewAnswers(run, s), stalls(run),
+		forcedStopWarning(run), f.unobserved, f.degraded, fewAnswers(run, s), stalls(run),
 		bypassed(run, s), neverCame(run, s), livenessNotes(run), rivals(run), conflicts(run), unconfirmed(run),
 	)
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -29,29 +31,29 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 		return Finding{Inapplicable: "a lock that is not granted may be held"}
 	}
 	b := outageBound{run: j.Run, record: service.Of(j.Run).WithKinds(), bound: g}
-	claim := j.Policy.Available()
+	claim := j.Policy.Tolerated(failover.Promised(j.Run.Manifest))
 	if _, load := driverrun.AsRequests(j.Run); j.Model.OnlyDrivers && !load.Pinned {
 		if !load.Quick {
 			return Finding{Unexercised: "outages are measured only by a client, or by a repeated load that takes at most 3 s"}
 		}
 		claim = "" // It may need all nodes.
 	}
-	if claim == history.OnEveryNode {
-		for _, node := range b.record.Nodes() {
-			b.check([]string{node}, calm.OfNode(j.Run, node))
-		}
-	} else {
-		b.check(b.record.Nodes(), calm.Needed(j.Run, claim))
-	}
+	b.checkNeeded(claim)
 	b.Unexercised = "the needed nodes were never up and connected for longer than the bound, with requests being sent"
 	b.Detail = "the smallest bound that the run kept is " + sentence.Seconds(b.longest)
 	if b.Violation != nil {
 		b.Violation.Sentence += neededBound(b.longest)
+		if j.Policy.Available() == "" && claim != "" && !b.brokenUnder(j.Run, "") {
+			b.Violation.Sentence += " A minority was away. " + policy.NoFailover.Advice(j.Run.Manifest)
+		}
 	} else if o := b.excused; o.Length() > 0 {
 		b.Detail = fmt.Sprintf("%s for %s from %s, which is excused because %s", b.excusedWhat, sentence.Seconds(o.Length()), sentence.Seconds(o.From), o.Excuse)
 	}
-	if b.Violation == nil {
-		b.excludeFailovers(claim)
+	if b.Violation == nil && claim != "" {
+		b.requireObservedFailover()
+	}
+	if steady := calm.WithoutStalls(j.Run); b.Violation == nil && len(steady.Events) < len(j.Run.Events) && b.brokenUnder(steady, claim) {
+		b.doubt("an outage exceeded the bound, but the harness itself stalled meanwhile")
 	}
 	if claim != "" && !b.underFault && b.Holds() && len(j.Run.Nodes()) > 2 {
 		b.Untested = counts.Untested{Text: "no absence of a node outlasted the bound", Feature: g.Text}
@@ -69,6 +71,24 @@ type outageBound struct {
 	excused     service.Outage // the longest one that exceeds the bound, whether it counts or not
 	excusedWhat string
 	underFault  bool // whether a fault has tested the bound
+}
+
+// checkNeeded adds the outages in which the nodes that the claim needs were up and connected.
+func (b *outageBound) checkNeeded(claim history.Availability) {
+	if claim != history.OnEveryNode {
+		b.check(b.record.Nodes(), calm.Needed(b.run, claim))
+		return
+	}
+	for _, node := range b.record.Nodes() {
+		b.check([]string{node}, calm.OfNode(b.run, node))
+	}
+}
+
+// brokenUnder reports whether the same outages would break the bound with the events of another run, or under another claim.
+func (b *outageBound) brokenUnder(run *history.Run, claim history.Availability) bool {
+	other := outageBound{run: run, record: b.record, bound: b.bound}
+	other.checkNeeded(claim)
+	return other.Broken
 }
 
 // check adds the outages of a group of nodes, which serves while any of them does.
@@ -101,23 +121,11 @@ func (b *outageBound) check(nodes []string, windows []calm.Window) {
 	}
 }
 
-// excludeFailovers leaves the bound unchecked if the system did not fail over, and that did not count against it.
-func (b *outageBound) excludeFailovers(claim history.Availability) {
-	missing := xslices.Find(failover.Standstills(b.run, claim, b.bound.Time), func(s failover.Standstill) bool {
-		return s.Whole || s.Length() > b.bound.Time
-	})
-	if missing.Length() == 0 {
-		if fault, unobserved := failover.Unobserved(b.run); unobserved && claim != "" {
-			b.count(0, fmt.Sprintf("whether %q holds for failovers: no update went to the majority during the %s", b.bound.Text, fault))
-		}
-		return
+// requireObservedFailover leaves the bound unchecked if the load stayed with the nodes that were away.
+func (b *outageBound) requireObservedFailover() {
+	if fault, unobserved := failover.Unobserved(b.run); unobserved {
+		b.count(0, fmt.Sprintf("whether %q holds for failovers: no update went to the majority during the %s", b.bound.Text, fault))
 	}
-	reason := fmt.Sprintf("whether %q holds for failovers: %s", b.bound.Text, missing)
-	if claim == "" {
-		reason += ", which counts only if the claim says that a majority stays available"
-	}
-	b.count(0, reason)
-	b.Excluded = true
 }
 
 func describeOutage(nodes []string, outage service.Outage) string {

@@ -20,9 +20,6 @@ type Finding struct {
 	// Unexercised says why nothing in the run could have broken it. Needed means that the run then cannot pass.
 	Unexercised string
 	Needed      bool
-	// Excluded means that the run showed what the guarantee is about going wrong, where the claim does not apply it. Other
-	// runs cannot make up for that. Unexercised then says what it was.
-	Excluded bool
 	// Evidence counts the operations that could have broken it. Detail says by what margin it held.
 	Evidence int
 	Detail   string

@@ -35,6 +35,13 @@ func (w *Waiter) Recovered() bool {
 	return w.Ledger.Served(service.Scope{Group: service.Any}, healed) && !w.basics(healed).waits
 }
 
+// Aftereffects reports whether a fault that was healed may still keep the cluster from serving: a node is starting, or TCP
+// may be waiting to retransmit.
+func (w *Waiter) Aftereffects() bool {
+	resumed, _ := w.Load.Situation.TCPResumed()
+	return w.Load.Recorder.Now() < resumed || slices.ContainsFunc(w.Load.Members.Nodes(), w.Nodes.isStarting)
+}
+
 // Undecided reports whether the next fault could hide a violation: one kind of request keeps failing while others are
 // served, a restart could cure a node that serves little or nothing, or the cluster has an outage that may break a claimed bound.
 func (w *Waiter) Undecided(next history.Event) bool {

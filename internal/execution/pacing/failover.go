@@ -31,6 +31,9 @@ type disruption struct {
 	survivable bool
 	leaders    []Leadership // before the fault
 	hitsLeader bool
+	// mustSurvive means that the other nodes have to serve. Until excused, something else may have explained that they did not.
+	mustSurvive bool
+	excused     time.Duration
 
 	// These are the last updates through the unaffected nodes that were served, and that failed.
 	updated, failed time.Duration
@@ -100,9 +103,12 @@ func (p *Pacer) Injected(now time.Duration, fault history.Event, members int) (q
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !Disrupts(fault) {
+		p.noteBeside(now, fault)
 		return false
 	}
 	d := &disruption{fault: fault, injected: now, unchanged: now, streaks: map[streakKey]*streak{}, members: members, survivable: Survivable(members, fault)}
+	d.mustSurvive = p.config.MustSurvive != nil && p.config.MustSurvive(fault)
+	d.excused = now
 	p.active = append(p.active, d)
 	p.injected[fault.Family]++
 	if !d.survivable {
@@ -131,6 +137,7 @@ func (p *Pacer) Healed(now time.Duration, heal history.Event) cluster.Node {
 	p.healed = now
 	i := slices.IndexFunc(p.active, func(d *disruption) bool { return d.fault.Fault == heal.Fault })
 	if i < 0 {
+		p.healBeside(now, heal)
 		return heal.Leader
 	}
 	d := p.active[i]
@@ -293,14 +300,14 @@ func (d *disruption) extend(key streakKey, o *history.Operation, failed bool) {
 // standsStill reports whether the unaffected nodes have served no update in the second half of a fault, although they were asked.
 func (d *disruption) standsStill(now time.Duration) bool {
 	middle := d.injected + (now-d.injected)/2
-	return d.elected == 0 && d.updated < middle && d.failed > middle
+	return d.updated < middle && d.failed > middle
 }
 
 // inOutage reports whether operations through the unaffected nodes keep failing, or did until just now.
 func (p *Pacer) inOutage(now time.Duration, d *disruption) bool {
 	// A slow load, such as a driver's, may not fail often enough for a streak before the fault is due to end.
 	const fewest = 2
-	onlyFailed := d.updated == 0 && d.failures >= fewest && d.standsStill(now)
+	onlyFailed := d.updated == 0 && d.failures >= fewest && d.elected == 0 && d.standsStill(now)
 	return d.resumed > 0 || onlyFailed || p.failing(now, d)
 }
 

@@ -55,8 +55,10 @@ type experience struct {
 	fruitless map[holdClass]bool           // holds at a leader that reached their limit
 	// guessed means that a hold of a fault that hit no known leader has reached its limit.
 	guessed bool
-	// stoodStill means that the unaffected nodes have served nothing for a whole failover timeout.
-	stoodStill bool
+	// stoodStill means that a majority has served nothing for a whole failover timeout, and nothing else explains that.
+	stoodStill   bool
+	excusedHolds int  // that were meant to show that, and could not
+	testedBound  bool // by an absence that outlasted it
 	// fixed means that the system did not replace a leader that a plain fault had removed.
 	fixed         bool
 	cutFailedOver bool          // under a partition in both directions
@@ -123,12 +125,10 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		if 2*p.total(now) > now-p.config.Began { // waits take up at most half of the phase
 			return nil
 		}
+	case p.mayNotFailOver(now, d):
+		essential = true
 	case !d.hitsLeader:
-		unexplained := outage && p.mayNotFailOver(now, d) // An earlier guess may have missed the leader.
-		if p.guessed && !unexplained {
-			return nil
-		}
-		if !outage && !lastCut {
+		if p.guessed || !outage && !lastCut {
 			return nil
 		}
 		essential = true
@@ -152,7 +152,7 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		p.essential++
 	}
 	w := p.newWait(now, forFailover, essential, d.fault.Of().Cuts && !class.oneWay)
-	whole := *w
+	allowed := w.limit
 	if bound := max(reference*3/2, minHold); reference > 0 && d.elected == 0 && bound < w.limit {
 		w.limit, w.reason = bound, "no failover within 1.5 times the slowest failover so far"
 	}
@@ -160,8 +160,8 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		if p.hidesOutage(now, d, reference) {
 			p.shortened = true
 			w.limit, w.reason, w.expired = now-w.began, "the fault was healed early, to test the bound on outages", nil
-		} else if now >= w.began+w.limit && p.mayNotFailOver(now, d) {
-			p.outlastStandstill(w, whole)
+		} else if p.mayNotFailOver(now, d) {
+			p.outlastStandstill(now, d, w, allowed)
 		}
 		return p.held(now, d, !d.hitsLeader && !blind)
 	}
@@ -174,27 +174,13 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 	return w
 }
 
-// mayNotFailOver reports whether the other nodes serve nothing under a plain fault, and no hold has yet shown that this lasts.
-func (p *Pacer) mayNotFailOver(now time.Duration, d *disruption) bool {
-	return !p.stoodStill && d.plain() && d.standsStill(now)
-}
-
-// outlastStandstill gives a hold that has reached a shorter limit its whole time. A system may fail over quickly under one
-// fault, and never under a similar one.
-func (p *Pacer) outlastStandstill(w *wait, whole wait) {
-	if w.limit >= p.config.Limit {
-		p.stoodStill = true
-	} else if whole.limit >= p.config.Limit {
-		w.limit, w.reason = whole.limit, whole.reason
-	}
-}
-
 // hidesOutage reports whether a hold should end, because the fault and TCP's backoff after it would excuse an outage that may
 // break the claimed bound. The outage may also be a slow failover, so that is tried only once unless its length is known.
 func (p *Pacer) hidesOutage(now time.Duration, d *disruption, failover time.Duration) bool {
 	mayBeFailover := failover == 0 && d.elected == 0
 	lasted := now - max(p.served(), d.injected)
-	return p.config.Bound > 0 && lasted > max(p.config.Bound/2, minHold, failover*3/2) && (!mayBeFailover || !p.shortened)
+	counts := d.mustSurvive // against the bound, even while the fault lasts
+	return p.config.Bound > 0 && !counts && lasted > max(p.config.Bound/2, minHold, failover*3/2) && (!mayBeFailover || !p.shortened)
 }
 
 // held reports whether a hold may end. One that only an outage has caused ends with that outage.

@@ -20,6 +20,8 @@ const (
 	waitsPerCause = 3
 	// MaxWaits limits all waits of a run together, in failover timeouts.
 	MaxWaits = 2*waitsPerCause + maxEssential
+	// patientAfter is how long a failover may take before the clients wait longer for answers, in case those are only slow.
+	patientAfter = 15 * time.Second
 	// announceAfter is how long a wait takes before it is announced.
 	announceAfter = 2 * time.Second
 	// fullLoad is for how long the waits of a run keep the full load. After n times as long, they
@@ -52,8 +54,14 @@ type Config struct {
 	Recovery func() time.Duration
 	// Undecided, if not nil, reports whether the next fault could hide a violation. It then waits as for service.
 	Undecided func(next history.Event) bool
-	// Bound, if positive, is a claimed limit on outages that applies only while no fault is in effect.
+	// Bound, if positive, is a claimed limit on outages.
 	Bound time.Duration
+	// Outlast, if positive, is how long one absence lasts that the other nodes must survive, so that it tests a claimed bound.
+	Outlast time.Duration
+	// MustSurvive reports whether the other nodes have to serve under a fault. If it is nil, they never do.
+	MustSurvive func(fault history.Event) bool
+	// Aftereffects, if not nil, reports whether a fault that was healed may still explain an outage.
+	Aftereffects func() bool
 	// Overlap is how long a partition that is held lasts after the election, so that the old leader can outlast a claimed bound.
 	Overlap time.Duration
 	// Led, if not nil, returns when a node last led. That stands for service in a trial without requests.
@@ -81,8 +89,9 @@ type Pacer struct {
 	mu      sync.Mutex
 	leaders leaders
 	active  []*disruption
-	healed  time.Duration // when the last fault was
-	stalled time.Duration // when the harness last stood still
+	beside  []history.Event // the other active faults, with the times of their injections
+	healed  time.Duration   // when the last fault was
+	stalled time.Duration   // when the harness last stood still
 
 	experience
 	degraded       bool          // a wait for all nodes to serve has reached its limit
@@ -104,6 +113,7 @@ type stage int
 const (
 	arriving stage = iota
 	holding
+	outlastingBound
 	awaitingService
 	proceeding
 )
@@ -141,7 +151,7 @@ type Decision struct {
 	Step time.Duration
 	// Load is the share of the request rate that clients offer meanwhile, up to 1.
 	Load float64
-	// Unserved is for how long the system has not served, during a wait for service.
+	// Unserved is for how long the system has not served. In a wait for a failover, the first patientAfter does not count.
 	Unserved time.Duration
 	// Events are to be recorded, and Notice is to be shown if it is not empty.
 	Events []history.Event
@@ -169,6 +179,8 @@ func (p *Pacer) Decide(now time.Duration, next history.Event, recovered bool) De
 			p.current = p.arrive(now, next)
 		case p.stage == holding && p.adapting:
 			p.current = p.hold(now, next.Detail != AnotherCutFollows)
+		case p.stage == outlastingBound && p.adapting && next.Type == history.Heal:
+			p.current = p.outlastBound(now, next)
 		case p.stage == awaitingService && p.adapting && next.Type == history.Inject:
 			p.current = p.awaitService(now, next, recovered)
 		case p.stage == proceeding:
@@ -219,7 +231,7 @@ func waitBefore(step history.Event, length time.Duration) history.Wait {
 // newWait returns a wait that lasts at most the failover timeout, or what is left of the allowance if
 // that is less. An essential wait that extends the phase always has the whole timeout.
 func (p *Pacer) newWait(now time.Duration, cause string, essential, fullCut bool) *wait {
-	w := &wait{cause: cause, began: now, limit: p.config.Limit, reason: fmt.Sprintf("no %s within %s", cause, p.config.LimitText)}
+	w := &wait{cause: cause, began: now, limit: p.config.Limit, reason: p.timedOut(cause)}
 	switch left := p.left(now, cause, fullCut); {
 	case left >= w.limit || essential && p.config.Extends:
 	case p.config.Extends:
@@ -228,6 +240,10 @@ func (p *Pacer) newWait(now time.Duration, cause string, essential, fullCut bool
 		w.limit, w.reason = left, fmt.Sprintf("no %s in the remaining wait time; use a longer --duration", cause)
 	}
 	return w
+}
+
+func (p *Pacer) timedOut(cause string) string {
+	return fmt.Sprintf("no %s within %s", cause, p.config.LimitText)
 }
 
 // left returns how long waits for the cause may still take. In a phase of fixed length, part of the
@@ -260,6 +276,8 @@ func (p *Pacer) keepWaiting(now time.Duration, w *wait, left time.Duration, deci
 	}
 	if w.cause == forService {
 		decision.Unserved = now - p.healed
+	} else {
+		decision.Unserved = max(now-max(w.began, p.served())-patientAfter, 0)
 	}
 	if w.cause != prescribed && !w.announced && now-w.began > announceAfter {
 		w.announced = true

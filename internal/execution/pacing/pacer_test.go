@@ -31,6 +31,7 @@ func play(config Config, leaders []Leadership, script []step) (lines []string, m
 	config.Extends, config.Limit, config.LimitText = config.Allowance == 0, 45*time.Second, "the limit"
 	config.Timeout, config.HasLeader = 250*time.Millisecond, leaders != nil
 	config.Ledger = service.NewLedger(false)
+	config.MustSurvive = func(fault history.Event) bool { return !IsOneWay(fault) }
 	p, leaders, minLoad := New(config), slices.Clone(leaders), 1.0
 	var now, injected, serves time.Duration
 	var current *step
@@ -179,6 +180,37 @@ func TestScripts(t *testing.T) {
 				4: failover after 12 s n3
 				4: waited 14 s for failover
 				4: partition lasted 15 s`,
+		},
+		"a standstill under a one-way cut decides nothing": {
+			script: []step{{family: "partition", victim: "n1", oneWay: true}, {family: "kill", victim: "n2"}, {family: "kill", victim: "n1"}},
+			want: `1: waited 45 s for failover no failover within the limit
+				1: partition lasted 46 s
+				2: waited 45 s for failover no failover within the limit
+				2: kill lasted 46 s
+				3: kill lasted 1 s`,
+		},
+		"a standstill that is always excused ends": {
+			config: Config{Aftereffects: func() bool { return true }},
+			script: []step{{family: "kill", victim: "n1"}, {family: "kill", victim: "n1"}, {family: "kill", victim: "n1"}},
+			want: `1: waited 135 s for failover no failover within the limit
+				1: kill lasted 136 s
+				2: waited 135 s for failover no failover within the limit
+				2: kill lasted 136 s
+				3: kill lasted 1 s`,
+		},
+		"one absence of the leader outlasts a bound": {
+			config: Config{Outlast: 11 * s}, leaders: one,
+			script: []step{
+				{family: "kill", victim: "n3", commits: available},
+				{family: "kill", victim: "n1", elects: s / 5, commits: s / 5},
+				{family: "kill", victim: "n2", elects: s / 5, commits: s / 5},
+			},
+			want: `1: kill lasted 1 s
+				2: failover after 0 s n2
+				2: waited 10 s for failover
+				2: kill lasted 11 s
+				3: failover after 0 s n3
+				3: kill lasted 1 s`,
 		},
 		"a declaration avoids all waits": {
 			config: Config{NoFailover: true}, leaders: one,

@@ -8,7 +8,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -18,22 +17,6 @@ import (
 
 // Reason explains the worst verdict among the runs, without their caveats.
 func Reason(runs []Entry) string {
-	if len(those(Pass, runs)) < len(runs) {
-		return reason(runs)
-	}
-	stuck := xslices.Find(runs, func(run Entry) bool { return run.Result.NoFailover.What != "" })
-	return WithoutFailover(reason(runs), stuck.Result.NoFailover)
-}
-
-// WithoutFailover adds a result's NoFailover to the reason for a pass, unless it is zero.
-func WithoutFailover(reason string, outage statistics.Outage) string {
-	if outage.What == "" {
-		return reason
-	}
-	return reason + ", but no failover: " + outage.What
-}
-
-func reason(runs []Entry) string {
 	failed, undecided := those(Fail, runs), those(Inconclusive, runs)
 	var violators, anomalies []string
 	for _, run := range runs {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
@@ -82,7 +83,7 @@ func Run(ctx context.Context, systems []System, options Options) Result {
 	for i, m := range e.measurements {
 		if m.violated() && !slices.ContainsFunc(e.outcomes[i], Outcome.violated) {
 			result.Outcomes[i] = append(result.Outcomes[i], m.Outcome)
-		} else if m.Result.NoFailover.What != "" && slices.ContainsFunc(e.outcomes[i], Outcome.Checked) {
+		} else if m.Result.Shows(anomaly.NoFailover) && slices.ContainsFunc(e.outcomes[i], Outcome.Checked) {
 			result.Standstills[i] = m.Outcome
 		}
 	}

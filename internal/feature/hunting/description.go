@@ -74,9 +74,6 @@ func Describe(r Result) Description {
 			{"could not be run", "could not run", r.NotRun}, {"inconclusive", "undecided", r.Undecided}, {"tested too little", "too little", r.Vacuous},
 		},
 	}
-	if r.Conformance() == checker.AsClaimed {
-		d.reason = summary.WithoutFailover(d.reason, r.noFailover)
-	}
 	if r.LostCommits > 0 {
 		d.lost = summary.Lost(r.LostCommits)
 	}
@@ -166,9 +163,6 @@ func (r Result) describeFinding(f Finding) describedFinding {
 func (r Result) warnings() (all []warning) {
 	if r.Nondeterminism != "" {
 		all = append(all, warning{text: worker.NotDeterministic + ": " + r.Nondeterminism})
-	}
-	if r.noFailoverAdvice != "" && r.Conformance() != checker.NotAsClaimed {
-		all = append(all, warning{text: r.noFailoverAdvice})
 	}
 	if r.episodes != nil && r.episodes.sharedTerm != "" && r.Conformance() != checker.NotAsClaimed {
 		all = append(all, warning{text: r.episodes.sharedTerm})

@@ -7,7 +7,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -76,9 +75,6 @@ type Result struct {
 
 	leaderFaults int  // those that LeaderChanges is a part of
 	elections    *int // nil unless the nodes log them
-
-	noFailover       statistics.Outage // that of the first seed with one
-	noFailoverAdvice string
 
 	known     []summary.Row // one for each known finding
 	client    string        // why the client seems wrong, if it does

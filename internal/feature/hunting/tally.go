@@ -137,7 +137,6 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 		t.workloads.add(manifest.Workload, run.Trial.Seed, run.Result.Promises)
 		t.addAllowed(run.Result, unexpected)
 		t.addElections(run)
-		t.addNoFailover(run)
 		verdict := run.Result.AsClaimed
 		t.advice[verdict] = xslices.Distinct(append(t.advice[verdict], systemtest.Advice(manifest.Claim, run.Result)...))
 	}
@@ -154,14 +153,6 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 		return "", err
 	}
 	return t.addViolations(run, violations, unexpected, !violated)
-}
-
-// addNoFailover keeps the first trial in which no node took over.
-func (t *tally) addNoFailover(run trialloop.Run) {
-	if t.noFailover.What == "" && run.Result.NoFailover.What != "" {
-		t.noFailover = run.Result.NoFailover
-		t.noFailoverAdvice = fmt.Sprintf("With seed %d, no node took over. %s", run.Trial.Seed, policy.FailoverAdvice(run.Manifest))
-	}
 }
 
 // addUncheckedFaults counts the faults of a run that has no result, and returns them.

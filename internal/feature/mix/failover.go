@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -19,13 +20,16 @@ type failoverTrial struct {
 }
 
 // measureFailover removes one leader after another. The trial has no interval, so each fault lasts until the next
-// leader serves.
+// leader serves. If the system names no leader, the victims are random, and the trial only tests that the others serve.
 func (m *Mix) measureFailover(seed uint64) (f failoverTrial) {
 	const rate = 40 // enough to see when service resumes
 	f.Trial = m.fixed.Or(spec.Trial{Nodes: m.fewestNodes(), Rate: rate, Warmup: warmup, Recovery: m.recovery()})
 	removals := faults{partition("leader"), pause("leader"), kill("leader"), powerLoss("leader")}
+	if !m.knowsLeader() { // Without an outage, a partition would be held for the whole timeout, in case it has hit a leader.
+		removals = removals[1:]
+	}
 	candidates := xslices.Filter(removals, func(wanted fault) bool { return m.faults.contains(f.Nodes, wanted) })
-	failsOver := f.Nodes != 1 && m.knowsLeader() && !m.target.NoFailover
+	failsOver := f.Nodes != 1 && !m.target.NoFailover && !m.isLeaderless()
 	if m.run == nil || len(candidates) == 0 || !failsOver {
 		return f
 	}
@@ -40,7 +44,7 @@ func (m *Mix) measureFailover(seed uint64) (f failoverTrial) {
 		m.replaced[pacedSeeds].Store(&err)
 	}
 	f.median = medianFailover(result.Statistics.LeaderChanges)
-	f.matters = result.AsClaimed == checker.NotAsClaimed || result.NoFailover.What != ""
+	f.matters = result.AsClaimed == checker.NotAsClaimed || result.Shows(anomaly.NoFailover)
 	return f
 }
 

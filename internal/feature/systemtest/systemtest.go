@@ -22,6 +22,9 @@ func Advice(claim history.Claim, result checker.Result) (rows []summary.Row) {
 	if failed && slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return slices.Contains(tooSlow, v.Anomaly) }) {
 		add("to wait longer for recovery, set System.Timeouts.Recovery (the flag --recovery-timeout)")
 	}
+	if failed && result.Shows(anomaly.NoFailover) {
+		add("to wait longer for a failover, set System.Timeouts.Failover (the flag --failover-timeout)")
+	}
 	advisesWaiting := func(v anomaly.Violation) bool { return phrases.AdvisesWaiting(v.Sentence) }
 	if result.Statistics.Settling < 0 && (undecided || failed && slices.ContainsFunc(result.Foremost(claim), advisesWaiting)) {
 		add("to wait longer for the replicas, set System.Timeouts.Settle (the flag --settle-timeout)")

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/rowof"
@@ -44,12 +45,62 @@ func FaultFree(run *history.Run) []Window {
 }
 
 // Needed returns the windows in which a claim of availability applies. Without one, all nodes are needed. A wrong clock
-// leaves its node up and connected. For history.OnEveryNode, use [OfNode].
+// leaves its node up and connected, but may keep it from taking over from another. For history.OnEveryNode, use [OfNode].
 func Needed(run *history.Run, claim history.Availability) []Window {
 	hit := func(f incident.Incident) []string { return takenAway(run, f, claim) }
-	members, layout := run.Members(0), topology.Of(run.Manifest)
+	all := absences(run, hit)
+	if run.Manifest.Defaults.Has(defaults.FailsOver) {
+		all = slices.Concat(all, absencesWithWrongClocks(run), unfinishedChanges(run))
+	}
+	layout := topology.Of(run.Manifest)
 	needsAll := claim == "" || len(layout.Roles) > 0 && len(layout.Serving) == 0 // Earlier releases did not record the groups.
-	return windows(absences(run, hit), func(absent []string) bool { return len(absent) == 0 || !needsAll && layout.HasQuorum(members, absent) })
+	memberships := [][]string{run.Members(0)}
+	for _, e := range run.Events {
+		if e.Type == history.Members {
+			memberships = append(memberships, e.Nodes)
+		}
+	}
+	return windows(all, func(absent []string) bool {
+		lacksQuorum := func(members []string) bool { return !layout.HasQuorum(members, absent) }
+		return len(absent) == 0 || !needsAll && !slices.ContainsFunc(memberships, lacksQuorum)
+	})
+}
+
+// absencesWithWrongClocks returns the parts of other faults in which a clock was wrong, or a deadline may stem from one.
+func absencesWithWrongClocks(run *history.Run) (all []absence) {
+	clocks := incident.ClocksOf(run.Events)
+	for _, f := range incident.Until(run.Events, history.Never) {
+		for _, clock := range clocks {
+			overlaps := clock.Begin < f.End && f.Begin < clock.End
+			if overlaps && f.Of().On != history.OnClocks {
+				span := service.Span{From: max(f.Begin, clock.Begin), To: min(f.End, clock.ClockSettled())}
+				all = append(all, absence{span, run.Nodes(), "a clock was wrong"})
+			}
+		}
+	}
+	return all
+}
+
+// unfinishedChanges returns the time from each change of members that failed until the next that succeeded. It is unknown
+// which nodes make a majority then.
+func unfinishedChanges(run *history.Run) (all []absence) {
+	next := run.PhaseBegins(history.Recovery)
+	for _, e := range slices.Backward(run.Events) {
+		switch {
+		case e.Time > next:
+		case e.Type == history.Members:
+			next = e.Time
+		case e.Type == history.Trouble && e.Of().On == history.OnMembers:
+			all = append(all, absence{service.Span{From: e.Time, To: next}, run.Nodes(), "a change of members had not finished"})
+		}
+	}
+	return all
+}
+
+// LeavesMajority reports whether a fault by itself takes away only nodes that the claim can do without.
+func LeavesMajority(layout topology.Topology, members []string, fault history.Event, claim history.Availability) bool {
+	absent, partly := absentUnder(members, fault, claim)
+	return claim != "" && !partly && len(absent) > 0 && layout.HasQuorum(members, absent)
 }
 
 // HasMajority reports whether the same majority was up and connected for most of a span, even if its links were slow or
@@ -72,15 +123,24 @@ func HasMajority(run *history.Run, span service.Span, claim history.Availability
 
 // takenAway returns the nodes that are not up and connected under a fault.
 func takenAway(run *history.Run, f incident.Incident, claim history.Availability) []string {
-	switch family := f.Of(); {
-	case family.On == history.OnClocks:
-		return nil
-	case family.Cuts && f.Port == "":
-		return cutOff(run.Members(f.Begin), f.Directed(), claim == history.WithPartialPartitions)
-	case f.Type == history.Crash, family.Away && f.Processes == "":
-		return f.Nodes
+	absent, partly := absentUnder(run.Members(f.Begin), f.Event, claim)
+	if partly { // A slow or failing node is neither healthy nor gone.
+		return run.Nodes()
 	}
-	return run.Nodes() // A slow or failing node is neither healthy nor gone.
+	return absent
+}
+
+// absentUnder returns the members that a fault or a crash takes away, or reports that it only impairs them.
+func absentUnder(members []string, e history.Event, claim history.Availability) (absent []string, partly bool) {
+	switch family := e.Of(); {
+	case family.On == history.OnClocks:
+		return nil, false
+	case family.Cuts && e.Port == "":
+		return cutOff(members, e.Directed(), claim == history.WithPartialPartitions), false
+	case e.Type == history.Crash, family.Away && e.Processes == "":
+		return e.Nodes, false
+	}
+	return nil, true
 }
 
 // OfNode returns the windows in which a node was up and its clients could reach it.

@@ -18,6 +18,9 @@ const (
 // Driven is the name of the promise of a trial that has drivers.
 const Driven = "the drivers' own checks pass"
 
+// FailsOver is the name of the promise that a missing failover breaks. It is listed only if a run has one.
+const FailsOver = "the majority serves while a minority is away"
+
 // Answers is the name of the promise of history.OnEveryNode.
 const Answers = "every running node answers"
 

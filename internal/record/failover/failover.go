@@ -28,7 +28,7 @@ const minFailures = 3
 // Timeout returns the failover timeout of a run.
 func Timeout(m history.Manifest) time.Duration { return cmp.Or(m.Timeouts.Failover, DefaultTimeout) }
 
-// A Standstill is a time until the end of a fault in which a minority was cut off, paused or down, and the other nodes
+// A Standstill is a time in which a minority was cut off, paused or down, and the other nodes
 // served no update.
 type Standstill struct {
 	service.Span
@@ -37,10 +37,8 @@ type Standstill struct {
 	ServedReads bool
 	// Partial means that the minority kept some of its links, as under a cut in one direction.
 	Partial bool
-	// Whole reports whether it lasted for the whole failover timeout.
-	Whole bool
-	// GaveUp says why the harness stopped waiting for a failover, if it did.
-	GaveUp string
+	// Error is that of the last update that failed, if that is known.
+	Error string
 }
 
 // String returns a clause such as "the other nodes served nothing for 46.2 s while n1 was cut off".
@@ -69,42 +67,23 @@ func (s Standstill) stateOfVictims() string {
 	return "paused"
 }
 
-// Standstills returns those that lasted for the failover timeout or longer than the bound, or at which the harness
-// stopped waiting. The longest comes first. A bound of zero is none.
+// Standstills returns those that lasted for the failover timeout, whatever else was wrong meanwhile. They are figures, and
+// [Missing] has the violations. The longest comes first.
 //
-// A system that declares that it has no failover has none, and neither has a load that may need all nodes. One that claims
-// to be available with a majority has said that it may stop under a partial partition, so those are left out.
-func Standstills(run *history.Run, claim history.Availability, bound time.Duration) (found []Standstill) {
+// A system that declares that it has no failover has none, and neither has a load that may need all nodes.
+func Standstills(run *history.Run) (found []Standstill) {
 	if run.Manifest.NoFailover || run.History.Untimed || !showsFailovers(run) {
 		return nil
 	}
-	// The other nodes may serve for a moment before they miss the victims.
-	whole := Timeout(run.Manifest) * 9 / 10
-	matters := func(s Standstill) bool {
-		exceedsBound := bound > 0 && s.Length() > bound
-		return s.Length() >= whole || exceedsBound || s.GaveUp != ""
-	}
+	least := nearly(Timeout(run.Manifest))
 	record := sync.OnceValue(func() *service.Record { return service.Of(run) })
 	for _, fault := range incident.Until(run.Events, history.Never) {
-		if !takesNodesAway(fault) {
-			continue
-		}
 		s := Standstill{Span: inForce(run, fault), Fault: fault}
-		s.GaveUp = gaveUp(run, s.Span)
-		if !matters(s) { // Even the whole fault is too short, so the record is not needed.
+		if !takesNodesAway(fault) || s.Length() < least {
 			continue
 		}
-		if stoodStill := s.narrow(record()); !stoodStill || !matters(s) {
-			continue
-		}
-		late := secondHalf(s.Span)
-		s.Whole = s.Length() >= whole
-		s.Partial = !calm.HasMajority(run, late, history.WithMajority)
-		mayStopIfPartial := claim == history.WithMajority
-		if s.Partial && mayStopIfPartial {
-			continue
-		}
-		if !s.Partial || calm.HasMajority(run, late, history.WithPartialPartitions) {
+		stoodStill := s.narrow(record()) && s.Length() >= least
+		if stoodStill && calm.HasMajority(run, secondHalf(s.Span), history.WithMajority) {
 			found = append(found, s)
 		}
 	}
@@ -169,16 +148,13 @@ func secondHalf(s service.Span) service.Span {
 // narrow cuts the span down to the time after the other nodes' last update. It reports whether they were asked in vain
 // for most of that time, and that is most of the fault.
 func (s *Standstill) narrow(record *service.Record) bool {
-	others := xslices.Filter(record.Nodes(), func(node string) bool { return !slices.Contains(s.Fault.Nodes, node) })
+	others := s.others(record)
 	if !record.Requests(opclass.Updates, record.Nodes(), service.Span{To: s.From}).Served() {
 		return false
 	}
 	fault := s.Span
 	s.From = max(s.From, record.LastAnswer(opclass.Updates, others, s.To))
 	s.ServedReads = record.LastAnswer(opclass.Reads, others, s.To) > secondHalf(s.Span).From
-	failures := record.Requests(opclass.Updates, others, s.Span).Count()
-	down := record.Timeline(opclass.Updates, others, s.Span).Down()
-	askedInVain := failures >= minFailures && down >= s.Length()/2
 	mostOfFault := s.Length() >= min(fault.Length()/2, DefaultTimeout)
-	return askedInVain && mostOfFault
+	return askedInVain(record, others, s.Span) && mostOfFault
 }

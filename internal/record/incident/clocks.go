@@ -33,3 +33,12 @@ func (c Clocks) Spread(from, to time.Duration) time.Duration {
 	}
 	return time.Duration(min(forward+backward, float64(unbounded)))
 }
+
+// ClockSettled returns when the last deadline has passed that a node computed from its wrong clock, if it was due by the end of
+// the fault. For any other fault, it returns that end.
+func (f Incident) ClockSettled() time.Duration {
+	if f.Clock == nil || !f.Over() {
+		return f.End
+	}
+	return f.End + Clocks{f}.Spread(f.Begin, f.End)
+}

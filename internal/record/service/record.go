@@ -204,6 +204,20 @@ func (r *Record) LastAnswer(class opclass.Class, nodes []string, before time.Dur
 	return last
 }
 
+// Gaps returns the parts of a span in which none of the nodes served a class, as far as those are at least so long.
+func (r *Record) Gaps(class opclass.Class, nodes []string, span Span, least time.Duration) (gaps []Span) {
+	answers := xslices.FlatMap(r.seriesOf(class, nodes), func(s *series) []time.Duration { return xslices.Filter(s.answers, span.Contains) })
+	slices.Sort(answers)
+	from := span.From
+	for _, to := range append(answers, span.To) {
+		if to-from >= least {
+			gaps = append(gaps, Span{from, to})
+		}
+		from = to
+	}
+	return gaps
+}
+
 // Nodes returns the nodes that clients went through. The caller must not change them.
 func (r *Record) Nodes() []string { return r.nodes }
 

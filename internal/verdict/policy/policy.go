@@ -129,6 +129,14 @@ func (p Policy) Reorders() bool {
 // Available returns the faults under which the system keeps serving, or "" if the claim does not say.
 func (p Policy) Available() history.Availability { return p.available }
 
+// Tolerated is like Available, but a system that fails over must serve with a majority even if the claim does not say so.
+func (p Policy) Tolerated(failsOver bool) history.Availability {
+	if p.available == "" && failsOver {
+		return history.WithMajority
+	}
+	return p.available
+}
+
 // POSIX reports whether the system must be durable on every file system that follows POSIX.
 func (p Policy) POSIX() bool { return p.posix }
 

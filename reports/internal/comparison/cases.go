@@ -166,11 +166,8 @@ func (s *System) measureRuns(runs []view.Cleaned) {
 
 // standstillsOf returns the faults of a run under which no node took over.
 func standstillsOf(entry view.Cleaned) []failover.Standstill {
-	if entry.Result.NoFailover.What == "" {
-		return nil
-	}
 	run, _ := withHistory(entry.Unclean.Run) // Without operations it has none, and the cases stay undecided.
-	return failover.Standstills(run, history.WithMajority, 0)
+	return failover.Standstills(run)
 }
 
 // withHistory returns a copy of the run with its operations, or without them if there is an error.

@@ -46,7 +46,7 @@ func Run(run *history.Run, result checker.Result, earlier ...failover.Standstill
 	phase := faultsPhase(run)
 	record, lags := service.Of(run), service.LagsOf(run)
 	data := newData(run, result)
-	standstills := slices.Concat(failover.Standstills(run, history.WithMajority, 0), earlier)
+	standstills := slices.Concat(failover.Standstills(run), earlier)
 	figures := Figures{Lags: lags, Faults: faultsOf(run, phase), Phase: Fault{Span: phase, Anywhere: Side{Nodes: run.Nodes()}}}
 	figures.Phase.Anywhere.measure(record, phase, phase)
 	for i := range figures.Faults {

@@ -47,13 +47,12 @@ func (f *Fault) missingFailover(run *history.Run, record *service.Record) string
 // failover timeout. There is then no time by which the fault could have been planned to outlast a failover.
 func (f *Fault) decideWithout(standstills []failover.Standstill) {
 	writes := f.Majority.During[opclass.Updates]
-	whole := xslices.Filter(standstills, func(s failover.Standstill) bool { return s.Whole })
-	if f.Undecided != NoFailover || !endsDown(writes, stalledShare) || len(whole) == 0 {
+	if f.Undecided != NoFailover || !endsDown(writes, stalledShare) || len(standstills) == 0 {
 		return
 	}
 	f.Undecided = ""
 	f.Tried = writes.Longest().Length()
-	for _, s := range whole {
+	for _, s := range standstills {
 		if s.Fault.Family == f.Event.Family {
 			f.Tried = max(f.Tried, s.Length())
 		}

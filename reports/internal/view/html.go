@@ -371,7 +371,7 @@ func Mood(result checker.Result) string {
 		return "bad"
 	case conformance == checker.Undecided:
 		return "undecided"
-	case result.Verdict == checker.Invalid, result.NoFailover.What != "":
+	case result.Verdict == checker.Invalid:
 		return "expected"
 	}
 	return "good"
