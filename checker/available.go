@@ -14,18 +14,19 @@ func available(run *history.Run, claim policy.Policy) Promises {
 		return nil
 	}
 	outages, answers := trial.EveryNodeAnswers(run)
-	p := pending(claims.Answers)
-	p.Named = true
+	p, demanded := pendingNamed(claims.Answers), demandsOf(run)
 	switch {
 	case len(outages) > 0:
 		p.hold(max(answers, len(outages)), "operation")
 		p.Detail = "apart from the allowed anomalies"
 	case answers == 0 && run.Manifest.Drivers == history.DrivenAlone:
-		p.waive("it needs a quick, parallel load that uses only the node that it is given")
+		demanded.lacks(&p, "it needs a quick, parallel load that uses only the node that it is given")
+	case !run.IsTrial():
+		return nil
 	case answers == 0:
-		p.waive("no read or update went to a running node after the warm-up")
-	case !trial.HadLongOutage(run):
-		p.waive("no partition or absence of a node lasted long enough to test it")
+		demanded.lacks(&p, "no read or update went to a running node after the warm-up")
+	case len(run.Nodes()) > 1 && !trial.HadLongOutage(run):
+		demanded.tooShort(&p, "no partition or absence of a node lasted long enough to test it", 0)
 	}
 	p.hold(answers, "operation")
 	return Promises{p}

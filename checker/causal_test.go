@@ -23,7 +23,7 @@ func TestCausalRegisters(t *testing.T) {
 		"through a third process": {Register, relayed + "p2 n3 read post [9,10] ok", nil, NotAsClaimed, notOrder},
 		"through a swap":          {Register, chain + "p1 n2 cas link 2 3 [7,8] ok; p2 n3 read link -> 3 [9,10] ok; p2 n3 read post [11,12] ok", nil, NotAsClaimed, notOrder},
 		"a delete":                {Register, "p0 n1 write post 1 [0,0.5] ok;" + strings.Replace(chain, "write post 1", "delete post", 1) + "p1 n2 read post -> 1 [7,8] ok", nil, NotAsClaimed, notOrder},
-		"an unknown write":        {Register, "p0 n1 write x 1 [1,2] info; p1 n2 read x -> 1 [3,4] ok; p2 n3 read x [5,6] ok; p2 n3 write y 1 [7,8] ok", nil, AsClaimed, ""},
+		"an unknown write":        {Register, "p0 n1 write x 1 [1,2] info; p1 n2 read x -> 1 [3,4] ok; p2 n3 read x [5,6] ok; p2 n3 write y 1 [7,8] ok", nil, Undecided, "cannot check causal"},
 		"not sequential":          {Register, "p1 n1 write x 1 [0,1] ok; p1 n1 read y [2,3] ok; p2 n2 write y 1 [0,1] ok; p2 n2 read x [2,3] ok", nil, AsClaimed, "not: not checked"},
 	})
 }

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/anishathalye/porcupine"
 
@@ -16,13 +14,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/checker/replicas"
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 const resultVersion = fileversion.Result
@@ -71,104 +66,13 @@ type Model struct {
 // String is the model's name.
 func (m Model) String() string { return m.name }
 
-// Check judges a history by a model. The run is not changed, and may be a bare
-// history; events, claim and phases make the result richer. Operations may be in
-// any order, or packed; only those of one process that were called and completed at the very
-// same moments are taken in the order in which they come. What a Process is
-// matters to locks alone. A history that makes no sense, or an engine that cannot
-// decide the model, makes the verdict Unknown, and the Reason says what to do. No
-// goroutine outlives the call.
-func Check(ctx context.Context, run *history.Run, model Model, options Options) Result {
-	began := time.Now()
-	options.Budget = options.Budget.orDefault()
-	bounded, cancel := context.WithTimeout(ctx, options.Budget.Time)
-	defer cancel()
-	claim := policy.Of(run.Manifest.Claim)
-	if !model.packed || len(claim.Guarantees()) > 0 || claim.Available() == history.OnEveryNode || run.Manifest.Drivers != "" {
-		run = unpacked(run)
-	}
-	whole := run
-	run, driverRuns := driverrun.Separate(whole)
-	load := run // whose requests the figures and the guarantees are about
-	if run.Manifest.Drivers == history.DrivenAlone {
-		model, load = ofDrivers, whole
-	}
-
-	mistake := trial.CheckClient(run)
-	if mistake.Certain {
-		return checkWithoutAnswers(run, claim, model, mistake.Text)
-	}
-	found := draft{Result: Result{Version: resultVersion, Verdict: Valid, Model: model.name, Torn: run.History.Torn}}
-	var measured statistics.Statistics
-	var measuring sync.WaitGroup
-	measuring.Go(func() { measured = statistics.Measure(load) })
-	if run.History.Packed == nil { // a user's judge may need the run for itself
-		measuring.Wait()
-	}
-	model.decide(bounded, lookingPastKnown(run, claim), options, &found)
-	measuring.Wait()
-	found.Statistics = measured
-	comparing, stop := context.WithTimeout(ctx, options.Budget.Time) // a search may have used up the budget
-	defer stop()
-	data := model.checkData(comparing, run, claim, &found)
-	result := found.countLosses(run)
-	corrupt, unparsed := corruptReads(run)
-	findings := model.checkGuarantees(bounded, load, claim, options, &result, len(corrupt) > 0 && !claim.Allows(anomaly.CorruptRead))
-	result.addGuarantees(claim, findings)
-	result.leave(model.overlooked(claim)...)
-	model.markRealTime(run, claim, &result)
-	if run.History.SessionsOnly {
-		result.withdrawRealTime()
-	}
-	result.addCorruptReads(corrupt)
-	result.leave(unparsed...)
-	var gaps trial.Gaps
-	if run.IsTrial() {
-		gaps = result.judgeTrial(run, trial.Check(whole))
-	} else if run.History.Torn != "" {
-		result.leave("The history is truncated, and the missing part may contain a violation.")
-	}
-	var driven Promises
-	if run.Manifest.Drivers != "" && !driverrun.IsUnloaded(run.Manifest) {
-		driven = Promises{result.checkDrivers(comparing, run, driverRuns, options)}
-	}
-	result.markKnown(run, claim, data.report)
-	if gap := result.withdrawForcedLosses(run, claim, findings); gap != "" {
-		result.leave(gap)
-		gaps.Data = append(gaps.Data, gap)
-	}
-	result.Violations = foremost(result.Violations)
-	for i, v := range result.Violations {
-		result.Violations[i].Sentence += trial.NameRule(run, v.At()) + trial.FinalNote(run, v, data.waitAdvice)
-	}
-	for _, g := range result.Guarantees {
-		if g.Violation != nil {
-			g.Violation.Sentence += trial.FinalNote(run, *g.Violation, data.waitAdvice)
-		}
-	}
-	if options.Drawing != "" && ctx.Err() == nil { // else that of an older check is worth more
-		if err := model.draw(run, result.Foremost(run.Manifest.Claim), options.Drawing); err != nil {
-			result.Notes = append(result.Notes, fmt.Sprintf("Could not write the Porcupine visualization: %v.", err))
-		}
-	}
-	promises := result.promised(run, load, claim, findings, data, gaps, driven)
-	result.judgeEffort(load, promises.Conformance() == NotAsClaimed)
-	result.conclude(run, claim, promises)
-	if mistake.Text != "" {
-		result.Promises = slices.Insert(result.Promises, 0, tolerated(claims.TrueAnswers, mistake.Text))
-	}
-	result.flagPromises()
-	result.Took = time.Since(began)
-	return result
-}
-
 // judgeEffort says whether the run tested enough, and adds the evidence that faults reached the system. A run whose
 // faults could not is no pass, even if it shows anomalies that the claim allows. A broken claim stays broken.
 func (r *Result) judgeEffort(run *history.Run, broken bool) {
 	if effort := trial.EffortOf(run.Manifest); effort != nil {
 		clients, runs := driverrun.Separate(run)
-		vacuous, caveats := effort(run, runs)
-		r.NotTested = append(r.NotTested, caveats...)
+		vacuous, untested := effort(run, runs)
+		r.NotTested = append(r.NotTested, untested...)
 		if !broken {
 			r.Vacuous = vacuous
 		}
@@ -188,17 +92,17 @@ func (r *Result) judgeEffort(run *history.Run, broken bool) {
 
 // addCoverage adds the evidence that a trial's faults reached the system.
 func (r *Result) addCoverage(run *history.Run, broken bool) {
-	r.NotTested = append(trial.NotTested(run, r.Statistics, r.firstLoss()), r.NotTested...)
+	r.NotTested = append(trial.LeftOut(run, r.Statistics, r.firstLoss()), r.NotTested...)
 	r.Coverage = append(trial.Coverage(run, r.Statistics, r.firstLoss()), sometimesCoverage(r.Assertions)...)
-	vacuous, warnings := trial.Unreached(run, r.firstLoss())
+	vacuous, notes := trial.Unreached(run, r.firstLoss())
 	switch {
 	case vacuous == "":
 	case broken || r.Vacuous != "":
-		warnings = slices.Insert(warnings, 0, vacuous)
+		notes = slices.Insert(notes, 0, vacuous)
 	default:
 		r.Vacuous = vacuous
 	}
-	r.Notes = append(warnings, r.Notes...)
+	r.Notes = append(notes, r.Notes...)
 }
 
 // unpacked is the run with all its operations.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // duringKill reports whether n1 of a serviceRun is down.
@@ -65,10 +64,7 @@ func TestAnswersOfNodesThatWereDown(t *testing.T) {
 			}
 		}
 		result := Check(t.Context(), run, Register, Options{})
-		warning := ""
-		if p := result.Promises.find(claims.TrueAnswers); p != nil {
-			warning = p.Detail
-		}
+		warning := result.Client
 		if result.AsClaimed != c.want || !strings.Contains(result.Why(), c.why) || !strings.Contains(warning, c.warning) || c.warning == "" && warning != "" {
 			t.Errorf("%s: %s (%s), with the warning %q", name, result.AsClaimed, result.Why(), warning)
 		}
@@ -101,7 +97,7 @@ func TestPartlyStoppedNodeMayAnswer(t *testing.T) {
 			}
 		}
 		result := Check(t.Context(), run, Register, Options{})
-		if result.AsClaimed != AsClaimed || result.Promises.find(claims.TrueAnswers) != nil {
+		if result.AsClaimed != AsClaimed || result.Client != "" {
 			t.Errorf("%s: %s, %q", partly.Family, result.Why(), result.Notes)
 		}
 	}

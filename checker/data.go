@@ -22,14 +22,16 @@ var ofLoss = []anomaly.Name{anomaly.LostCommit, anomaly.Resurrected, anomaly.Div
 
 // A dataCheck is what the promises need to know about the acknowledged updates, besides the violations.
 type dataCheck struct {
-	allowsLoss         bool         // the claim admits lost commits
-	readBack, compared int          // as in loss.Report
-	holdsNone          bool         // the workload stores nothing, as with locks
-	diverged, severe   string       // warnings about the replicas, and about a loss that the claim allows
-	unchecked          string       // why there is no evidence
-	unaccounted        int          // the updates of a workload whose reads do not show them
-	report             *loss.Report // nil if the final reads were not compared
-	mayHideLoss        string       // why the violations that were found may really be losses
+	allowsLoss         bool                // the claim admits lost commits
+	readBack, compared int                 // as in loss.Report
+	holdsNone          bool                // the workload stores nothing, as with locks
+	diverged           string              // how the replicas differ, if the run did not promise that they agree
+	unexplainedLoss    string              // a loss that the claim allows, although it is nearly total or needed no fault
+	severe             []anomaly.Violation // that loss, if the claim does not name lost commits
+	unchecked          string              // why there is no evidence
+	unaccounted        int                 // the updates of a workload whose reads do not show them
+	report             *loss.Report        // nil if the final reads were not compared
+	mayHideLoss        string              // why the violations that were found may really be losses
 }
 
 // checkData compares the final reads with the acknowledged updates, and adds what is lost or diverged to the result,
@@ -75,15 +77,17 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 		}
 		r.addLosses(report)
 		r.Unsettled = report.Condition()
-		data.diverged = r.addDivergence(ctx, claim, data.allowsLoss, report)
+		data.diverged = r.addDivergence(ctx, run, claim, data.allowsLoss, report)
 		applicable := claim.Only(func(i int) bool { return row.Refusal(claim.Guarantees()[i].Rules) == "" })
 		if data.allowsLoss && !applicable.LimitsLoss() {
-			data.severe = report.Severe(ctx)
+			data.unexplainedLoss = report.Severe(ctx)
+			data.severe = r.checkUnexplainedLoss(run, claim, data.unexplainedLoss)
 		}
 		if ctx.Err() != nil && r.KeysUnknown == 0 {
 			r.leave("The time ran out while the final reads were compared; raise --check-time.")
 		}
 	}
+	r.checkUnreadKeys(run)
 	return data
 }
 
@@ -159,45 +163,4 @@ func (r *Result) addViolations(found ...anomaly.Violation) {
 	r.Verdict = Invalid
 	r.Violations = append(r.Violations, found...)
 	r.FirstViolation = cmp.Or(r.FirstViolation, found[0].At())
-}
-
-// addDivergence adds a violation or returns a warning if the replicas differ. Some correct systems repair a replica only on
-// request, so a gap that a fault explains is only a warning, unless the claim rules it out.
-func (r *Result) addDivergence(ctx context.Context, claim policy.Policy, allowsLoss bool, report *loss.Report) (warning string) {
-	difference := report.Difference()
-	if difference == "" {
-		return ""
-	}
-	r.Diverged = report.Lacking()
-	r.Statistics.Recovery = -1 // Later reads of other keys may have suggested that the replicas caught up.
-	var v *anomaly.Violation
-	switch bound := claim.Bound(guarantee.CalmForBound); {
-	case bound > 0 && !claim.Allows(anomaly.Diverged) && report.EndedWithin(bound):
-		return "" // the check of the bound says so
-	case claim.Forbids(anomaly.Diverged) || claim.Allows(anomaly.Diverged) || claim.Has(history.Converges):
-		v = report.Disagreement()
-	case claim.Forbids(anomaly.LostCommit):
-		v = report.Divergence()
-	case claim.Has(history.LosesAtMost): // a failover may take back what a replica had shown
-		v = report.Unexplained(ctx)
-	case !allowsLoss || claim.LimitsLoss():
-		v = cmp.Or(report.Forgotten(), report.Returned(), report.Unexplained(ctx))
-	}
-	if claim.Forbids(anomaly.Resurrected) {
-		if returned := report.Returned(); returned != nil {
-			returned.Anomaly = anomaly.Resurrected
-			r.addViolations(*returned)
-		}
-	}
-	if v != nil {
-		r.addViolations(*v)
-		return ""
-	}
-	if waited := report.Waited(); waited > 0 {
-		difference += fmt.Sprintf(" after a wait of %.1f s", waited.Seconds())
-		if report.MayArrive("") {
-			difference += " (--settle-timeout)"
-		}
-	}
-	return difference + `; to fail on this, claim "converges"`
 }

@@ -91,8 +91,9 @@ func TestDeletedDataReturnsOnOneReplica(t *testing.T) {
 	const missed = "p1 n1 write x 1 [0,1] ok; p2 n2 read x -> 1 [2,3] ok; p1 n1 delete x [5,6] ok; partition n2 from 4 to 9;" +
 		"final at 90; p1 n1 read x [91,92] ok; p2 n2 read x -> 1 [91,92] ok;"
 	forbidding := history.Claim{Expect: []string{"stale read", "lost commit"}, Forbid: []string{"value resurrected"}}
-	for _, claim := range []history.Claim{forbidding, guaranteeing("last writer wins")} {
-		for text, want := range map[string]Conformance{missed: AsClaimed, missed + "p2 n2 read x [12,13] ok": NotAsClaimed} {
+	// No write has won while the replicas differ, so that guarantee is not tested.
+	for ifMissed, claim := range map[Conformance]history.Claim{AsClaimed: forbidding, Undecided: guaranteeing("last writer wins")} {
+		for text, want := range map[string]Conformance{missed: ifMissed, missed + "p2 n2 read x [12,13] ok": NotAsClaimed} {
 			if r := checkScript(t, Register, text, claim); r.AsClaimed != want {
 				t.Errorf("%s under %+v: %s, want %s", text, claim, r.AsClaimed, want)
 			}
@@ -104,7 +105,7 @@ func TestWarningOfNearlyTotalLoss(t *testing.T) {
 	increments := strings.Repeat("p1 n1 increment c 1 [1,1] ok;", 20) + "partition n1 from 10 to 30; p1 n1 increment c 1 [40,41] ok; final at 90;"
 	for left, want := range map[string]string{"1": "the system lost 19 of the 20 updates that it held at 30.000 s", "15": ""} {
 		r := checkScript(t, Counter, increments+"p1 n1 read c -> "+left+" [91,92] ok", history.Claim{Expect: []string{"lost commit"}})
-		if got, _, _ := strings.Cut(strings.Join(r.Notes, ""), ";"); r.AsClaimed != AsClaimed || got != want {
+		if got := strings.Join(r.Notes, ""); r.AsClaimed != AsClaimed || !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%s left: %s, %q", left, r.AsClaimed, r.Notes)
 		}
 	}
@@ -235,8 +236,8 @@ func TestGuaranteesOfSetsAndCounters(t *testing.T) {
 
 func TestUncheckedPromisesAreReported(t *testing.T) {
 	r := checkScript(t, Lock, "p1 n1 acquire l [0,1] ok; p1 n1 release l [2,3] ok", guaranteeing("linearizable", "read your writes"))
-	if r.AsClaimed != AsClaimed || !strings.Contains(r.NotTested.String(), "read your writes") {
-		t.Errorf("a guarantee of another workload: %s, %q", r.AsClaimed, r.NotTested)
+	if r.AsClaimed != Undecided || !strings.Contains(r.Why(), "read your writes") {
+		t.Errorf("a guarantee of another workload: %s, %q", r.AsClaimed, r.Why())
 	}
 	const missed = "p1 n1 write x 1 [0,1] ok; p2 n2 read x [2,3] ok;"
 	claim := history.Claim{Allow: []string{"stale read"}, Forbid: []string{"lost commit"}}

@@ -46,7 +46,7 @@ func (r Result) recordedGuarantees(claim policy.Policy) (promises Promises) {
 		f := weaker.Recorded(string(recorded.Verdict), recorded.Reason)
 		f.Violation, f.Detail = recorded.Violation, recorded.Detail
 		f.Evidence = cmp.Or(recorded.Evidence, r.Statistics.OK, 1) // earlier releases did not count it
-		p := r.promiseFrom(claim, g, f)
+		p := r.promiseFrom(demands{}, claim, g, f)
 		p.Unexercised = p.Unexercised || recorded.Unexercised
 		p.Required = p.Required || f.Inapplicable != "" && !checksOthers
 		if p.Status == Broken && r.AsClaimed != NotAsClaimed || p.Status == NotChecked && r.AsClaimed == AsClaimed {

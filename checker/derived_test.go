@@ -53,7 +53,8 @@ func TestAGapDoesNotHideWhyTheModelGaveUp(t *testing.T) {
 	result.leave(gaps.All()...)
 	run := &history.Run{}
 	claim := policy.Of(run.Manifest.Claim)
-	result.conclude(run, claim, result.promised(run, run, claim, nil, dataCheck{}, gaps, nil))
+	result.Promises = result.implicit(run, claim, dataCheck{}, gaps)
+	result.AsClaimed = result.Promises.Conformance()
 	if got, want := result.Why(), "The history is malformed. n1 never served"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

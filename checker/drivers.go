@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/load"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/modeltable"
@@ -24,8 +25,24 @@ var ofDrivers = Model{
 	judge: func(context.Context, *history.Run, Options, *draft) {},
 }
 
-// checkDrivers adds the violations that the runs of drivers show, and returns the promise as it stands without those.
-func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driverrun.Run, options Options) Promise {
+// A driversCheck has the promises that the runs of drivers have checked.
+type driversCheck struct {
+	own      Promises // that their own checks pass, as it stands without the violations
+	recorded Promises // those of the history that one has written
+}
+
+// complete replaces the promises that the clients did not exercise, and that held in the drivers' history.
+func (d driversCheck) complete(promises Promises) Promises {
+	for i, p := range promises {
+		if other := d.recorded.find(p.Name); p.Unexercised && other != nil && (other.Status == Held || !other.Required) {
+			promises[i] = *other
+		}
+	}
+	return promises
+}
+
+// checkDrivers adds the violations that the runs of drivers show.
+func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driverrun.Run, options Options) (checked driversCheck) {
 	promise := pending(claims.Driven)
 	runs, doubt := withoutRepeatedCheck(runs)
 	if doubt != "" {
@@ -40,7 +57,8 @@ func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driv
 		case d.Failed():
 			r.addViolations(failedCheck(runs, d))
 		case d.Succeeded() && d.Records:
-			promise.doubt(r.checkRecorded(ctx, run, d, options))
+			checked.recorded, doubt = r.checkRecorded(ctx, run, d, options)
+			promise.doubt(doubt)
 			checks++
 		case d.Succeeded() && d.Checks:
 			checks++
@@ -59,7 +77,8 @@ func (r *Result) checkDrivers(ctx context.Context, run *history.Run, runs []driv
 		r.Verdict = Unknown
 		r.Reason = promise.Detail
 	}
-	return promise
+	checked.own = Promises{promise}
+	return checked
 }
 
 // withoutRepeatedCheck is for release 0.7.0, which repeated a failed check. The first may have come too early, or may have
@@ -105,18 +124,19 @@ func failedCheck(runs []driverrun.Run, d driverrun.Run) anomaly.Violation {
 	return v
 }
 
-// checkRecorded checks the history that a driver has written, against the trial's claim. It returns why that has no result.
-func (r *Result) checkRecorded(ctx context.Context, run *history.Run, d driverrun.Run, options Options) (doubt string) {
+// checkRecorded checks the history that a driver has written, against the trial's claim. It returns its promises, or why it
+// has no result.
+func (r *Result) checkRecorded(ctx context.Context, run *history.Run, d driverrun.Run, options Options) (_ Promises, doubt string) {
 	reading := load.Options{MemoryBytes: options.Budget.MemoryBytes}
 	reading.Jepsen.Model = d.Model
 	recorded, err := load.Path(filepath.Join(run.Dir, driverrun.HistoryFile), reading)
 	if err != nil {
-		return fmt.Sprintf("The history of the driver %q cannot be read: %s.", d.Key, sentence.OneLine(err.Error()))
+		return nil, fmt.Sprintf("The history of the driver %q cannot be read: %s.", d.Key, sentence.OneLine(err.Error()))
 	}
 	name := cmp.Or(d.Model, recorded.Run.Manifest.Workload, Register.name)
 	model, known := Named(name)
 	if !known {
-		return fmt.Sprintf("The history of the driver %q needs the unknown model %q.", d.Key, name)
+		return nil, fmt.Sprintf("The history of the driver %q needs the unknown model %q.", d.Key, name)
 	}
 	hasGuarantees := func(claim history.Claim) bool { return len(policy.Of(claim).Guarantees()) > 0 }
 	if hasGuarantees(run.Manifest.Claim) || !hasGuarantees(recorded.Run.Manifest.Claim) {
@@ -124,8 +144,10 @@ func (r *Result) checkRecorded(ctx context.Context, run *history.Run, d driverru
 	}
 	options.Drawing = ""
 	result := Check(ctx, recorded.Run, model, options)
-	if result.AsClaimed == Undecided {
-		return fmt.Sprintf("The history of the driver %q has no verdict: %s", d.Key, result.Why())
+	// The trial may exercise a promise of the claim that this history cannot, such as one about leaders.
+	isOpen := func(p Promise) bool { return !p.Named || !p.Unexercised }
+	if result.AsClaimed == Undecided && Promises(xslices.Filter(result.Promises, isOpen)).Conformance() == Undecided {
+		return nil, fmt.Sprintf("The history of the driver %q has no verdict: %s", d.Key, result.Why())
 	}
 	if result.AsClaimed == NotAsClaimed {
 		claim := recorded.Run.Manifest.Claim
@@ -140,5 +162,5 @@ func (r *Result) checkRecorded(ctx context.Context, run *history.Run, d driverru
 				d.Key, found, driverrun.HistoryFile),
 		})
 	}
-	return ""
+	return result.Promises, ""
 }

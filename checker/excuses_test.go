@@ -43,6 +43,11 @@ func checkCases(t *testing.T, claim history.Claim, cases map[string]verdictCase)
 	for name, c := range cases {
 		r := checkScript(t, c.model, c.history, claim, c.events...)
 		said := r.Why() + "\n" + r.NotTested.String()
+		for _, p := range r.Promises {
+			if p.Named && p.Status == NotChecked {
+				said += "\nnot checked (" + p.Name + ")"
+			}
+		}
 		for _, v := range r.Foremost(claim) {
 			said += "\n" + v.Sentence
 		}
@@ -139,7 +144,7 @@ func TestInapplicableGuaranteeAllowsNothing(t *testing.T) {
 	expecting := history.Claim{Expect: []string{"stale read"}, Guarantees: []string{history.AddWins}}
 	for _, claim := range []history.Claim{expecting, guaranteeing(history.AddWins, history.Converges)} {
 		checkCases(t, claim, map[string]verdictCase{
-			"stale": {Register, stale, nil, AsClaimed, "not checked (add wins)"},
+			"stale": {Register, stale, nil, Undecided, "cannot check add wins: the check needs a set workload"},
 			"lost":  {Register, lost, nil, Undecided, "the check needs a set workload"},
 		})
 	}

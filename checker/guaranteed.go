@@ -5,6 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/weaker"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
@@ -12,17 +13,16 @@ import (
 
 // guaranteed returns a promise for each guarantee of the claim, from its finding.
 //
-// A guarantee that the run did not exercise lets it pass, unless the finding needs evidence. So does one that does not
-// apply to the workload, unless the claim has nothing else to check, or would not allow the violations without it.
-func (r *Result) guaranteed(claim policy.Policy, findings []weaker.Finding) (promises Promises) {
+// Another workload's trial can make up for a guarantee that does not apply to this one, unless the claim has nothing else
+// to check, or would not allow the violations without it.
+func (r *Result) guaranteed(run *history.Run, claim policy.Policy, findings []weaker.Finding) (promises Promises) {
+	demanded := demandsOf(run)
 	applicable := claim.Only(func(i int) bool { return findings[i].Inapplicable == "" })
 	checksOthers := claim.ExpectsSome() || applicable.HasConsistency() || !claim.HasConsistency()
 	for i, g := range claim.Guarantees() {
 		f := findings[i]
-		p := r.promiseFrom(claim, g, f)
+		p := r.promiseFrom(demanded, claim, g, f)
 		switch {
-		case f.IsUnexercised():
-			p.Required = f.Needed
 		case f.Inapplicable == "" || f.Broken:
 		case !checksOthers:
 			p.Required = true
@@ -31,6 +31,8 @@ func (r *Result) guaranteed(claim policy.Policy, findings []weaker.Finding) (pro
 			v := xslices.Find(r.Violations, func(v anomaly.Violation) bool { return with.AllowsViolation(v) && !applicable.AllowsViolation(v) })
 			if v.Anomaly != "" {
 				p.require(fmt.Sprintf("the run has a violation that only this guarantee allows (%s)", v.Anomaly))
+			} else if p.Required && run.IsTrial() {
+				p.Detail += "; a hunt runs every workload, and a workload can have a claim of its own"
 			}
 		}
 		promises = append(promises, p)
@@ -38,27 +40,34 @@ func (r *Result) guaranteed(claim policy.Policy, findings []weaker.Finding) (pro
 	return promises
 }
 
-// promiseFrom returns the promise of one guarantee. It is not required if the run had no occasion to break it.
-func (r *Result) promiseFrom(claim policy.Policy, g guarantee.Guarantee, f weaker.Finding) Promise {
-	p := pending(g.Text)
-	p.Named = true
+// promiseFrom returns the promise of one guarantee.
+func (r *Result) promiseFrom(demanded demands, claim policy.Policy, g guarantee.Guarantee, f weaker.Finding) Promise {
+	p := pendingNamed(g.Text)
 	_, reason := f.Verdict()
 	wrongAnswers := xslices.Filter(r.Violations, func(v anomaly.Violation) bool { return !isEvent(v) && !isOfDriver(v) })
 	switch {
 	case f.Violation != nil && f.Violation.Known != "":
-		p.waive(brokenByKnown)
+		p.acceptKnown()
 	case f.Broken && claim.Excuses(g, wrongAnswers):
 		p.hold(r.Statistics.OK, "operation")
 		p.Detail = "apart from the allowed anomalies"
 	case f.Broken:
 		p.refute()
+	case f.Holds() && f.Partly != "" && demanded.parts:
+		demanded.tooShort(&p, f.Partly, g.Time)
 	case f.Holds():
 		p.hold(f.Evidence, "operation")
 		p.Detail = f.Detail
-	case f.IsUnexercised(), f.Inapplicable != "":
-		p.waive(reason)
-	default:
+	case f.Inapplicable != "":
+		demanded.lacks(&p, reason)
+	case !f.IsUnexercised():
 		p.doubt(reason)
+	case f.TooShort:
+		demanded.tooShort(&p, reason, g.Time)
+	case f.Needed:
+		p.lacks(reason)
+	default:
+		demanded.lacks(&p, reason)
 	}
 	return p
 }
@@ -73,7 +82,7 @@ func (p *Promise) require(because string) {
 // loss, even by a guarantee that does not apply to the workload.
 func (promises Promises) requireLossLimits(claim policy.Policy, findings []weaker.Finding, loss string) {
 	for i, g := range claim.Guarantees() {
-		if g.LimitsLoss && findings[i].Inapplicable != "" && !promises[i].Required && !claim.AllowsByName(anomaly.LostCommit) {
+		if g.LimitsLoss && findings[i].Inapplicable != "" && promises[i].Unexercised && !claim.AllowsByName(anomaly.LostCommit) {
 			promises[i].require(loss)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
@@ -50,17 +51,14 @@ func (m Model) checkGuarantees(ctx context.Context, run *history.Run, claim poli
 	if m.promise == eventualConsistency {
 		t.Converged = new(t.Ordered)
 	}
-	switch {
-	case r.Transactions != nil && len(claim.Levels()) > 0:
-		t.Ordered = weaker.Finding{Inapplicable: "linearizability applies to single operations, not transactions"}
-	case m.promise != "" && t.Ordered.Clean():
+	if m.promise != "" && t.Ordered.Clean() {
 		t.Ordered = weaker.Finding{Undecided: fmt.Sprintf("the %s model checks only %s", m, m.promise)}
 	}
 	return weaker.Check(ctx, t)
 }
 
 // addGuarantees adds the findings for the claim's guarantees.
-func (r *Result) addGuarantees(claim policy.Policy, findings []weaker.Finding) {
+func (r *Result) addGuarantees(run *history.Run, claim policy.Policy, findings []weaker.Finding) {
 	for i, f := range findings {
 		g := claim.Guarantees()[i]
 		verdict, reason := f.Verdict()
@@ -68,6 +66,9 @@ func (r *Result) addGuarantees(claim policy.Policy, findings []weaker.Finding) {
 			Guarantee: g.Text, Verdict: guarantees.Verdict(verdict), Reason: reason,
 			Unexercised: f.IsUnexercised(), Evidence: f.Evidence, Detail: f.Detail, Violation: f.Violation,
 		})
+		if f.Partly != "" && f.Holds() && !demandsOf(run).parts {
+			f.Untested = counts.Untested{Text: f.Partly, Feature: g.Text}
+		}
 		if f.Untested.Text != "" && !slices.Contains(r.NotTested, f.Untested) {
 			r.NotTested = append(r.NotTested, f.Untested)
 		}

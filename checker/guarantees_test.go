@@ -86,10 +86,10 @@ var guaranteeCases = []struct {
 	{"sets diverged", "p1 n1 add s 1 [0,1] ok\n p1 n1 add s 2 [2,3] ok\n p2 n1 read-all s -> 2 1 [51,52] ok\n p3 n2 read-all s -> 1 [51,52] ok\n" + finally, Set, []string{"converges"}, []guarantees.Verdict{broken}, NotAsClaimed, 3, "read set s without 2 via n2"},
 	{"counters diverged by more than nobody knows", "p1 n1 increment c 9 [0,1] ok\n p4 n1 increment c 1 [0,1] info\n p2 n1 read c -> 10 [51,52] ok\n p3 n2 read c -> 1 [51,52] ok\n" + finally, Counter, []string{"converges"}, []guarantees.Verdict{broken}, NotAsClaimed, 3, "n2 lacks 1 of 1"},
 	{"counters diverged by what nobody knows", "p1 n1 increment c 9 [0,1] ok\n p4 n1 increment c 1 [0,1] info\n p2 n1 read c -> 10 [51,52] ok\n p3 n2 read c -> 9 [51,52] ok\n" + finally, Counter, []string{"converges"}, []guarantees.Verdict{holds}, AsClaimed, 0, ""},
-	{"counters agree", "p1 n1 increment c 1 [0,1] ok\n p2 n1 read c -> 1 [51,52] ok\n p3 n2 read c -> 1 [51,52] ok\n" + finally, Counter, []string{"converges", "sequential"}, []guarantees.Verdict{holds, unjudged}, AsClaimed, 0, "needs a register"},
+	{"counters agree", "p1 n1 increment c 1 [0,1] ok\n p2 n1 read c -> 1 [51,52] ok\n p3 n2 read c -> 1 [51,52] ok\n" + finally, Counter, []string{"converges", "sequential"}, []guarantees.Verdict{holds, unjudged}, Undecided, 0, "needs a register"},
 
 	{"not of locks", "p1 n1 acquire l [0,1] ok\n p1 n1 release l [2,3] ok\n", Lock, []string{"monotonic reads", "converges"}, []guarantees.Verdict{unjudged, unjudged}, Undecided, 0, "needs a register"},
-	{"but for linearizability", "p1 n1 acquire l [0,1] ok\n p1 n1 release l [2,3] ok\n", Lock, []string{"monotonic reads", "linearizable"}, []guarantees.Verdict{unjudged, holds}, AsClaimed, 0, "needs a register"},
+	{"but for linearizability", "p1 n1 acquire l [0,1] ok\n p1 n1 release l [2,3] ok\n", Lock, []string{"monotonic reads", "linearizable"}, []guarantees.Verdict{unjudged, holds}, Undecided, 0, "needs a register"},
 	{"a phantom is admitted by none", "p1 n1 read x -> 7 [0,1] ok\n p1 n1 read x -> 7 [2,3] ok\n", Register, []string{"monotonic reads"}, []guarantees.Verdict{isUnknown}, NotAsClaimed, 0, ""},
 	{"no guarantee", stale, Register, []string{"monotonous reads"}, []guarantees.Verdict{isUnknown}, Undecided, 0, "available: linearizable"},
 }

@@ -67,10 +67,10 @@ func (r Result) Why() string {
 		switch {
 		case p.Name == claims.TestedEnough:
 			general = slices.Insert(general, 0, p.Detail)
+		case p.Named && p.Unexercised:
+			unexercised[p.Detail] = append(unexercised[p.Detail], p.Name)
 		case notGuarantee != nil:
 			general = append(general, p.Detail)
-		case p.Unexercised:
-			unexercised[p.Detail] = append(unexercised[p.Detail], p.Name)
 		default:
 			undecided = append(undecided, p.Name+" is undecided: "+p.Detail)
 		}

@@ -112,9 +112,15 @@ func diverges(name anomaly.Name) bool {
 	return name == anomaly.Diverged || strings.HasPrefix(string(name), identity.Broken+history.Converges)
 }
 
-const brokenByKnown = "a known finding breaks it"
+// acceptKnown marks a promise that only a known finding has broken. The user has accepted that, so it is not required.
+func (p *Promise) acceptKnown() {
+	if p.isPending() || p.Status == Held {
+		p.lacks("a known finding breaks it")
+		p.Required = false
+	}
+}
 
-// accountForKnown adds a promise for each known finding, and waives those that such a finding has broken. If the finding
+// accountForKnown adds a promise for each known finding, and accepts those that such a finding has broken. If the finding
 // kept nodes from serving, the promises that were not checked still need another trial.
 func (r *Result) accountForKnown(run *history.Run, claim policy.Policy) {
 	known := claim.Known()
@@ -131,7 +137,7 @@ func (r *Result) accountForKnown(run *history.Run, claim policy.Policy) {
 		}
 		outage = outage || slices.Contains(crashes, v.Anomaly) || slices.Contains(outages, v.Anomaly) || v.Anomaly == anomaly.MessageStorm
 		if p := r.Promises.find(promiseOf(run, claim, v)); p != nil {
-			p.waive(brokenByKnown)
+			p.acceptKnown()
 		}
 	}
 	if outage {
@@ -140,9 +146,9 @@ func (r *Result) accountForKnown(run *history.Run, claim policy.Policy) {
 	for _, k := range known {
 		p := Promise{Name: claims.Known(k.Text), Status: Held, Evidence: 1, Unit: "trial"}
 		if occurred[k.Text] {
-			p = tolerated(p.Name, k.Reason)
+			p = Promise{Name: p.Name, Status: Broken, Detail: k.Reason}
 		} else if !identity.Include(identity.Before(run, 0), k.Needs) {
-			p.waive("it needs " + identity.Join(k.Needs, " and "))
+			p.lacks("it needs " + identity.Join(k.Needs, " and "))
 		}
 		r.Promises = append(r.Promises, p)
 	}

@@ -44,7 +44,7 @@ func TestUnknownTimeInAnOverlap(t *testing.T) {
 	}
 }
 
-func TestGuaranteeThatNothingCouldBreakPassesUnchecked(t *testing.T) {
+func TestGuaranteeThatNothingCouldBreakIsNotChecked(t *testing.T) {
 	for _, c := range []struct {
 		model           Model
 		guarantee, text string
@@ -56,7 +56,11 @@ func TestGuaranteeThatNothingCouldBreakPassesUnchecked(t *testing.T) {
 		{Lock, "lock lease of 2s", "p1 n1 acquire l [1,1.1] ok; p1 n1 release l [2,2.1] ok; p2 n2 acquire l [2.5,2.6] ok"},
 	} {
 		r := checkGuarantee(t, c.model, c.guarantee, c.text)
-		if p := r.Promises[0]; p.Status != NotChecked || p.Required || r.AsClaimed != AsClaimed {
+		want := Undecided
+		if c.guarantee == "one leader within 1m" { // The history's own length rules the bound out.
+			want = AsClaimed
+		}
+		if p := r.Promises[0]; p.Status != NotChecked || !p.Unexercised || r.AsClaimed != want {
 			t.Errorf("%s: got %s, with %+v", c.guarantee, r.AsClaimed, p)
 		}
 	}

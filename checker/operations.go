@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -136,7 +137,10 @@ func checkPartitions(ctx context.Context, model porcupine.Model, count int, opti
 		result.Vacuous = "The history has no operations."
 	}
 	run, linearizable := &history.Run{}, policy.Policy{}
-	result.conclude(run, linearizable, result.promised(run, run, linearizable, nil, dataCheck{unchecked: noFinalReads}, trial.Gaps{}, nil))
+	result.Promises = result.implicit(run, linearizable, dataCheck{unchecked: noFinalReads}, trial.Gaps{})
+	result.Promises.blame(run, linearizable, result.Violations)
+	result.Promises = append(result.Promises, counted(claims.TestedEnough, result.Statistics.OK, "operation", result.Vacuous))
+	result.AsClaimed = result.Promises.Conformance()
 	result.Took = time.Since(began)
 	return result
 }

@@ -130,6 +130,8 @@ type Result struct {
 	NotTested counts.NotTested `json:"not_tested,omitempty"`
 	// Notes are sentences on how the run went. They say nothing against the system.
 	Notes []string `json:"notes,omitempty"`
+	// Client describes answers that cannot have come from the nodes that the history names, and what the client probably does.
+	Client string `json:"client,omitempty"`
 	// Model is what the history was held against: "register", "set", ….
 	Model string        `json:"model"`
 	Took  time.Duration `json:"took_ns"`

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
 func TestCheckSet(t *testing.T) {
@@ -33,7 +34,7 @@ func TestCheckSet(t *testing.T) {
 			name: "every element ok",
 			history: `p1 n1 add s 1 [0,1] ok
 			          p1 n1 add s 2 [2,3] ok
-			          p2 n2 read-all s -> 2 1 1 [4,5] ok`,
+			          p2 n2 read-all s -> 2 1 [4,5] ok`,
 			verdict: Valid,
 			set:     counts.Set{Attempted: 2, Acknowledged: 2, OK: 2},
 		},
@@ -384,7 +385,11 @@ func TestSetAgreesWithPorcupine(t *testing.T) {
 	for seed := range uint64(script.Histories(t)) {
 		operations := drawSet(rand.New(rand.NewPCG(seed, 11)))
 		want := Valid
-		if !plainPorcupineSet(operations) {
+		hasRepeat := func(o history.Operation) bool {
+			elements := o.Output.Ints()
+			return o.Outcome == history.OK && len(xslices.Distinct(slices.Clone(elements))) < len(elements)
+		}
+		if !plainPorcupineSet(operations) || slices.ContainsFunc(operations, hasRepeat) {
 			want = Invalid
 			invalid++
 		}

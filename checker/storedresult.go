@@ -19,5 +19,10 @@ func (r *Result) UnmarshalJSON(text []byte) error {
 	}
 	r.NotTested = append(r.NotTested, stored.Caveats...)
 	r.Notes = append(r.Notes, stored.Warnings...)
+	for _, p := range r.Promises {
+		if p.Name == "only running nodes answer" { // as version 1 stored it
+			r.Client = p.Detail
+		}
+	}
 	return nil
 }

@@ -370,14 +370,14 @@ func TestClaimsOfIsolation(t *testing.T) {
 		want           Conformance
 	}{
 		{skew, "snapshot isolation", AsClaimed},
-		{skew, "linearizable, snapshot isolation", AsClaimed}, // its single operations are linearizable
+		{skew, "linearizable, snapshot isolation", Undecided}, // transactions do not test its single operations
 		{skew, "repeatable read", NotAsClaimed},
 		{skew, "", NotAsClaimed},
 		{`p1 1 2 fail [["append","x",1]]
 		  p2 1 5 ok [["r","x",[1]]]`, "read committed", NotAsClaimed},
 		{`p1 1 2 ok [["append","x",1]]
 		  p2 3 5 ok [["r","x",null]]`, "strong session serializable", AsClaimed},
-		{`p1 1 2 ok [["append","x",1]]`, "strict serializable", AsClaimed},
+		{`p1 1 2 ok [["append","x",1]]`, "strict serializable", Undecided}, // nothing was read
 	} {
 		run := transact(t, test.history)
 		if test.claim != "" {

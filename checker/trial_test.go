@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
 )
 
 // whole are the phases of a trial that went on to its end; its operations after
@@ -295,9 +296,10 @@ func TestWhatNeverCame(t *testing.T) {
 	run := script.Parse(t, served()+"p1 n2 read x -> 12 [310,311] ok\n recovery at 100\n final at 300\n done at 400\n")
 	run.Manifest.Version = history.Version
 	run.Manifest.Kinds = history.Kinds{history.Read: {Reads: true}, "pop": {Updates: true}}
+	run.Manifest.Defaults = defaults.Set{defaults.Tested}
 	result := Check(t.Context(), run, Register, Options{})
-	if want := []string{`The workload declares "pop" operations, but none was invoked.`}; !slices.Equal(result.Notes, want) || result.Verdict != Valid {
-		t.Errorf("%s, warns %q, want %q", result.Verdict, result.Notes, want)
+	if want := `The workload declares "pop" operations, but none was invoked`; result.Why() != want || result.AsClaimed != Undecided {
+		t.Errorf("%s, because %q, want %q", result.AsClaimed, result.Why(), want)
 	}
 }
 

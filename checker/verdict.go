@@ -7,43 +7,16 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/calm"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
-
-// promised returns the promises of the run's claim, apart from those that conclude adds. Gaps are those of a trial.
-func (r *Result) promised(run, load *history.Run, claim policy.Policy, findings []weaker.Finding, data dataCheck, gaps trial.Gaps, driven Promises) Promises {
-	promises := slices.Concat(r.guaranteed(claim, findings), r.forbidden(run, claim, data), available(load, claim), r.implicit(run, claim, data, gaps), driven)
-	if data.severe != "" {
-		promises.requireLossLimits(claim, findings, data.severe)
-	}
-	promises.blame(run, claim, r.Violations)
-	return promises
-}
-
-// conclude completes the promises, and derives r.AsClaimed from them.
-func (r *Result) conclude(run *history.Run, claim policy.Policy, promises Promises) {
-	r.Promises = append(promises, counted(claims.TestedEnough, r.Statistics.OK, "operation", r.Vacuous))
-	r.accountForKnown(run, claim)
-	for i := range r.Promises {
-		p := &r.Promises[i]
-		// A shrunk run keeps only what its violation needs, and a scenario does only what its steps say.
-		if p.Unexercised && (run.Manifest.Replayed || driverrun.IsScenario(run.Manifest)) {
-			p.Required = false
-		}
-	}
-	r.AsClaimed = r.Promises.Conformance()
-}
 
 // blame breaks an implicit promise for each violation that the run's claim does not admit.
 func (promises Promises) blame(run *history.Run, claim policy.Policy, violations []anomaly.Violation) {
@@ -61,7 +34,7 @@ func promiseOf(run *history.Run, claim policy.Policy, v anomaly.Violation) strin
 		return claims.Driven
 	case hasName(v, anomaly.LostCommit) && trial.AfterRestart(run, v):
 		return claims.Durable
-	case hasName(v, anomaly.LostCommit):
+	case hasName(v, anomaly.LostCommit), v.Anomaly == severeLoss:
 		return claims.Kept
 	case v.Anomaly == anomaly.Diverged || v.Anomaly == anomaly.NoCatchUp:
 		return claims.Replicated
@@ -90,19 +63,11 @@ func hasName(v anomaly.Violation, name anomaly.Name) bool {
 	return v.Anomaly == name || slices.Contains(v.Also, name)
 }
 
-// counted returns a promise that holds if there is evidence for it, and no reason to doubt it.
-func counted(name string, evidence int, unit, doubt string) Promise {
-	p := pending(name)
-	p.doubt(doubt)
-	p.hold(evidence, unit)
-	return p
-}
-
 // forbidden returns a promise for each anomaly that the claim forbids by name.
 func (r *Result) forbidden(run *history.Run, claim policy.Policy, data dataCheck) (promises Promises) {
+	demanded := demandsOf(run)
 	for _, name := range claim.Forbidden() {
-		p := pending("no " + string(name))
-		p.Named = true
+		p := pendingNamed("no " + string(name))
 		for _, v := range r.Violations {
 			covered := policy.Includes(name, v.Anomaly) || hasName(v, name) || name == anomaly.LostCommit && v.Anomaly == anomaly.Diverged
 			if covered && !claim.AllowsViolation(v) {
@@ -110,20 +75,24 @@ func (r *Result) forbidden(run *history.Run, claim policy.Policy, data dataCheck
 			}
 		}
 		if modeltable.Of(r.Model).OnlyDrivers {
-			p.waive(weaker.NeedsClient)
+			demanded.lacks(&p, weaker.NeedsClient)
 		}
 		if !canShow(modeltable.Of(r.Model), name) && len(r.Parts) == 0 {
-			p.waive(fmt.Sprintf("it needs the %s workload", name.Of()))
+			demanded.lacks(&p, fmt.Sprintf("it needs the %s workload", name.Of()))
 		}
 		p.doubt(cmp.Or(r.hiddenCycle(name), r.undecided(nil)))
 		if slices.Contains(ofLoss, name) {
 			p.doubt(data.mayHideLoss)
-			p.waive(data.unchecked)
+			demanded.lacks(&p, data.unchecked)
 		}
 		if name == anomaly.Diverged && data.compared == 0 {
-			p.waive(oneReplica)
+			demanded.lacks(&p, oneReplica)
 		}
-		p.hold(r.occasions(run, name), "operation")
+		occasions := r.occasions(run, name)
+		if occasions == 0 {
+			demanded.lacks(&p, weaker.NoOccasion)
+		}
+		p.hold(occasions, "operation")
 		promises = append(promises, p)
 	}
 	return promises
@@ -177,7 +146,7 @@ func (r *Result) implicit(run *history.Run, claim policy.Policy, data dataCheck,
 	if run.IsTrial() {
 		serves := pending(claims.Serves)
 		serves.doubt(strings.Join(gaps.Service, " "))
-		serves.waive(trial.NotAwaited(run))
+		serves.lacks(trial.NotAwaited(run))
 		checked, crashed := trial.MustServe(run)
 		serves.hold(len(checked), "node")
 		if serves.Status == Held && len(crashed) > 0 {
@@ -191,59 +160,31 @@ func (r *Result) implicit(run *history.Run, claim policy.Policy, data dataCheck,
 	return promises
 }
 
-// tolerated returns a promise that the run broke, although the claim does not make it.
-func tolerated(name, detail string) Promise {
-	return Promise{Name: name, Status: Broken, Detail: detail}
-}
-
 // promises returns the implicit promises about acknowledged updates. Unread says why a trial did not read them all back.
 func (d dataCheck) promises(run *history.Run, claim policy.Policy, unread string) (promises Promises) {
-	if d.severe != "" {
-		promises = append(promises, tolerated(claims.Kept, d.severe+`; to fail on this, claim a guarantee such as "loses at most 3s" or "last writer wins"`))
-	} else if !d.allowsLoss {
+	if !d.allowsLoss || len(d.severe) > 0 {
 		kept := pending(claims.Kept)
 		kept.doubt(unread)
-		kept.waive(d.unchecked)
+		kept.lacks(d.unchecked)
 		kept.hold(d.readBack, "update")
 		promises = append(promises, kept)
 	}
-	if d.diverged != "" {
-		promises = append(promises, tolerated(claims.Replicated, d.diverged))
-	} else if !claim.Allows(anomaly.Diverged) {
+	if !claim.Allows(anomaly.Diverged) {
 		replicated := pending(claims.Replicated)
+		replicated.lacks(d.diverged)
 		replicated.doubt(unread)
-		replicated.waive(d.unchecked)
+		replicated.lacks(d.unchecked)
 		if d.compared == 0 {
-			replicated.waive(oneReplica)
+			replicated.lacks(oneReplica)
 		}
 		replicated.hold(d.compared, "update")
 		promises = append(promises, replicated)
 	}
-	for _, e := range run.Events {
-		// Replication that was held up by a fault may have resumed during the wait, or just after it.
-		if e.Type == history.ReadRepair && calm.Of(run).Before(e.Time) >= e.Took {
-			promises = append(promises, tolerated(claims.Repaired, fmt.Sprintf(
-				"only reading repaired %s: the replicas still disagreed about it after a wait of %v (--settle-timeout), so anti-entropy may be broken", e.Detail, e.Took)))
-		}
-	}
 	if run.IsTrial() && (!d.allowsLoss || claim.LimitsLoss()) {
 		durable := pending(claims.Durable)
-		durable.waive(cmp.Or(trial.NotRestarted(run), unread))
+		durable.lacks(cmp.Or(trial.NotRestarted(run), unread))
 		durable.hold(cmp.Or(d.readBack, d.unaccounted), "update")
 		promises = append(promises, durable)
 	}
 	return promises
-}
-
-// flagPromises adds a caveat for each named promise that was not checked, and a warning for each promise that broke
-// without failing the run, so that they appear wherever the verdict does.
-func (r *Result) flagPromises() {
-	for _, p := range slices.Backward(r.Promises) {
-		if p.Named && p.Status == NotChecked {
-			r.NotTested = slices.Insert(r.NotTested, 0, counts.Untested{Text: claims.Unchecked, Feature: p.Name})
-		}
-		if !p.Required && p.Status == Broken && !claims.IsKnown(p.Name) {
-			r.Notes = slices.Insert(r.Notes, 0, p.Detail)
-		}
-	}
 }

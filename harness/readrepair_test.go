@@ -2,6 +2,7 @@ package harness_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -28,8 +29,8 @@ func (c repairingClient) Read(ctx context.Context, key string) (int64, bool, err
 	return value, found && (c.node != "n2" || repaired), err
 }
 
-func TestWarningIfOnlyReadingRepairs(t *testing.T) {
-	for antiEntropy, warns := range map[time.Duration]bool{0: false, lateLoad + 5*time.Second: false, history.Never: true} {
+func TestFailureIfOnlyReadingRepairs(t *testing.T) {
+	for antiEntropy, fails := range map[time.Duration]bool{0: false, lateLoad + 5*time.Second: false, lateLoad + 3*time.Minute: false, history.Never: true} {
 		_, result := runLate(t, workloads.Register{}, delayed(0), func(trial *harness.Trial) {
 			trial.Target.Claim = history.Claim{Guarantees: []string{history.Converges}}
 			open, firstReads := trial.Target.Open, &sync.Map{}
@@ -38,8 +39,9 @@ func TestWarningIfOnlyReadingRepairs(t *testing.T) {
 				return repairingClient{client.(lateClient), antiEntropy, firstReads}, err
 			}
 		})
-		if result.AsClaimed != checker.AsClaimed || strings.Contains(strings.Join(result.Notes, ""), "only reading repaired") != warns {
-			t.Errorf("anti-entropy at %v: %s, %q", antiEntropy, result.AsClaimed, result.Notes)
+		said := fmt.Sprint(result.Violations)
+		if (result.AsClaimed != checker.AsClaimed) != fails || strings.Contains(said, "Only reading seems to repair") != fails {
+			t.Errorf("anti-entropy at %v: %s, %s", antiEntropy, result.AsClaimed, said)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,7 +21,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
@@ -105,6 +108,9 @@ func (t *resolver) resolveClaim() error {
 		return fmt.Errorf("trial: invalid claim for %s: %w", t.Target, err)
 	}
 	t.Target.Claim = claimFor(t.Target.Claim, t.Workload)
+	if row := workloadtable.Of(t.Workload.Name()); traits.Of(&t.Target).ClaimsWhatApplies && slices.Contains(workloadtable.All, row) {
+		t.Target.Claim = policy.Narrow(t.Target.Claim, row.Model)
+	}
 	t.policy = policy.Of(t.Target.Claim)
 	if t.Target.LeaderOnly && t.policy.Available() == history.OnEveryNode {
 		return fmt.Errorf("trial: %s claims that every node answers, but also that only the leader does; remove one of the two", t.Target)

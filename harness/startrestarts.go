@@ -16,7 +16,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // MaxStartRestarts is the limit of Target.StartRestarts.
@@ -172,7 +171,7 @@ func (s *startRestarts) of(node cluster.Node) []string {
 	return slices.Clone(s.exits[node])
 }
 
-// report adds a warning to the trial's result if any node was restarted.
+// report adds a note to the trial's result if any node was restarted.
 func (s *startRestarts) report(result *checker.Result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -180,15 +179,7 @@ func (s *startRestarts) report(result *checker.Result) {
 		return
 	}
 	text := fmt.Sprintf("The cluster needed restarts to become ready: %s (%s).", s.counts(), oneline.Escape(s.lastExit, restartQuote))
-	tolerate(result, claims.StartsAtOnce, text)
-}
-
-// tolerate adds a warning about a promise that is never required.
-func tolerate(result *checker.Result, promise, text string) {
 	result.Notes = append(result.Notes, text)
-	if len(result.Promises) > 0 { // which hunts and campaigns add up
-		result.Promises = append(result.Promises, checker.Promise{Name: promise, Status: checker.Broken, Detail: text})
-	}
 }
 
 // stop allows no more restarts, and waits for pending ones.

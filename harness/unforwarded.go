@@ -6,7 +6,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
 )
 
@@ -22,7 +21,7 @@ func reportUnforwardedStop(c cluster.Cluster, result *checker.Result) {
 	}
 	for _, node := range cluster.Names(MaxNodes) {
 		if clause := reporter.Unforwarded(node); clause != "" {
-			tolerate(result, claims.ForwardsStops, fmt.Sprintf(unforwardedWarning, node, oneline.Escape(clause, longestClause)))
+			result.Notes = append(result.Notes, fmt.Sprintf(unforwardedWarning, node, oneline.Escape(clause, longestClause)))
 			return
 		}
 	}

@@ -45,11 +45,14 @@ func promiseNotes(tallies []campaign.Tally) []string {
 		cell := t.Cell.Target + " " + t.Cell.Workload + " " + t.Cell.Nemesis
 		for _, p := range t.Promises {
 			switch {
-			case p.Named && p.Status == checker.NotChecked:
+			case (p.Named || p.Family != "") && p.Status == checker.NotChecked:
 				notes = append(notes, fmt.Sprintf("%s: no trial checked %q: %s", cell, p.Name, p.Detail))
 			case !p.Required && p.Status == checker.Broken:
-				notes = append(notes, cell+": warning: "+p.Detail)
+				notes = append(notes, cell+": "+p.Name+": "+p.Detail)
 			}
+		}
+		if len(t.NotTested) > 0 {
+			notes = append(notes, cell+": not tested: "+t.NotTested.String())
 		}
 	}
 	return view.Lines(notes, campaignWorst, "… and %s.", "more note", func(note string) string { return Clean(note, 600) })

@@ -54,7 +54,7 @@ type huntDocument struct {
 	// Unexpected names every kind of violation that the claim does not allow.
 	Unexpected []string           `json:"unexpected,omitempty"`
 	Promises   checker.Promises   `json:"promises,omitempty"`
-	NotTested  counts.NotTested   `json:"caveats,omitempty"`
+	NotTested  counts.NotTested   `json:"not_tested,omitempty"`
 	Code       *hunt.CodeCoverage `json:"code,omitempty"`
 	Leak       string             `json:"leak,omitempty"`
 	// Allowed counts the seeds with each anomaly that the claim allows. LostCommits counts the updates that were certainly lost.

@@ -9,19 +9,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 func runWith(promises ...checker.Promise) Run {
 	result := checker.Result{Verdict: checker.Valid, Promises: checker.Promises{{Name: claims.Consistent, Status: checker.Held, Required: true}}}
-	for _, p := range promises {
-		result.Promises = append(result.Promises, p)
-		if p.Named && p.Status == checker.NotChecked {
-			result.NotTested = append(result.NotTested, counts.Untested{Text: "unchecked", Feature: p.Name})
-		}
-	}
+	result.Promises = append(result.Promises, promises...)
 	result.AsClaimed = result.Promises.Conformance()
 	return NewRun(result, history.Manifest{})
 }
@@ -32,22 +26,24 @@ func TestACellAddsUpEvidence(t *testing.T) {
 	vacuous := runWith(converges, checker.Promise{Name: claims.TestedEnough, Status: checker.NotChecked, Required: true})
 	oneNode := runWith(checker.Promise{Name: "converges", Status: checker.NotChecked, Named: true, Required: true, Unexercised: true})
 	outOfTime := runWith(checker.Promise{Name: "converges", Status: checker.NotChecked, Named: true, Required: true})
-	waived := runWith(checker.Promise{Name: "add wins", Status: checker.NotChecked, Named: true, Unexercised: true})
+	ruledOut := runWith(checker.Promise{Name: "add wins", Status: checker.NotChecked, Named: true, Unexercised: true})
 	elsewhere := held
 	elsewhere.Cell.Target = "other"
+	otherWorkload := held
+	otherWorkload.Cell.Workload = "set"
 	for name, c := range map[string]struct {
 		runs      []Run
 		undecided int
-		caveats   string
 	}{
-		"another trial makes up for it": {[]Run{oneNode, held, oneNode}, 0, ""},
-		"another cell does not":         {[]Run{oneNode, elsewhere}, 1, "unchecked (converges)"},
-		"a vacuous trial does not":      {[]Run{oneNode, vacuous}, 2, "unchecked (converges)"},
-		"a violation may be hidden":     {[]Run{held, outOfTime}, 1, ""},
-		"claimed for one workload":      {[]Run{held, waived}, 0, "unchecked (add wins)"},
+		"another trial makes up for it": {[]Run{oneNode, held, oneNode}, 0},
+		"so does another cell":          {[]Run{oneNode, otherWorkload}, 0},
+		"another target does not":       {[]Run{oneNode, elsewhere}, 1},
+		"a vacuous trial does not":      {[]Run{oneNode, vacuous}, 2},
+		"a violation may be hidden":     {[]Run{held, outOfTime}, 1},
+		"ruled out by the timing":       {[]Run{held, ruledOut}, 0},
 	} {
 		got := Sum(c.runs, nil)[0]
-		if got.Undecided != c.undecided || got.NotTested.String() != c.caveats || (got.Worst.AsClaimed == checker.AsClaimed) != (c.undecided == 0) {
+		if got.Undecided != c.undecided || (got.Worst.AsClaimed == checker.AsClaimed) != (c.undecided == 0) {
 			t.Errorf("%s: got %+v", name, got)
 		}
 	}

@@ -18,13 +18,13 @@ type Tally struct {
 	Invalid  int
 	Broken   int // not as claimed
 	// Undecided are neither as claimed nor not. A trial that only left promises unexercised counts as
-	// a pass if other trials of the cell have checked those.
+	// a pass if other trials of the target have checked those.
 	Undecided int
 	// Anomalies are ordered by how many runs showed them.
 	Anomalies []Count
 	// Unexpected names, in alphabetical order, what contradicted the claim in any run.
 	Unexpected []string
-	// NotTested are those that all trials have, and those of the named promises that no trial checked.
+	// NotTested is what all trials have left out.
 	NotTested counts.NotTested
 	// Promises are those of all trials. Each is broken if it broke in any, and otherwise held if it held in any.
 	Promises checker.Promises
@@ -57,7 +57,7 @@ func Sum(runs, before []Run) []Tally {
 		}
 	}
 	cells := map[Cell][]Run{}
-	for _, run := range runs {
+	for _, run := range poolEvidence(runs) {
 		cells[run.Cell] = append(cells[run.Cell], run)
 	}
 	var all []Tally
@@ -75,8 +75,7 @@ func compare(a, b Cell) int {
 }
 
 func sum(cell Cell, runs []Run, known map[string]bool) Tally {
-	t := Tally{Cell: cell}
-	t.Promises, runs = poolEvidence(runs)
+	t := Tally{Cell: cell, Promises: totalPromises(runs)}
 	shown := map[string]int{}
 	var firsts []time.Duration
 	for _, run := range runs {
@@ -105,7 +104,6 @@ func sum(cell Cell, runs []Run, known map[string]bool) Tally {
 			firsts = append(firsts, run.First)
 		}
 	}
-	t.flagUnchecked(runs)
 	slices.Sort(t.Unexpected)
 	t.Unexpected = slices.Compact(t.Unexpected)
 	for _, anomaly := range frequency.Ranked(shown) {

@@ -17,6 +17,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/promises"
 	"github.com/rashomon-io/rashomon/internal/feature/experiment"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/reports"
@@ -78,13 +80,27 @@ func Run(ctx context.Context, systems []System, options Options) (*Result, error
 		return nil, errors.Join(interrupted, err)
 	}
 	for _, tried := range c.tried {
-		result.Runs = append(result.Runs, tried.Runs...)
+		result.Runs = append(result.Runs, pooled(tried.Runs)...)
 	}
 	result.AsClaimed = conformance(result.Runs, c.planned())
 	if c.failed > 0 {
 		c.errs = append(c.errs, fmt.Errorf("%d of %d trials could not be run", c.failed, c.planned()))
 	}
 	return result, errors.Join(append(c.errs, interrupted)...)
+}
+
+// pooled returns a copy of one system's runs, in which those pass that the others make up for.
+func pooled(runs []reports.Entry) []reports.Entry {
+	var tally promises.Tally
+	for _, run := range runs {
+		tally.Add(run.Run.Manifest.Seed, run.Result.Promises)
+	}
+	return xslices.Map(runs, func(run reports.Entry) reports.Entry {
+		if run.Result.AsClaimed == checker.Undecided && tally.MakesUpFor(run.Result.Promises) {
+			run.Result.AsClaimed = checker.AsClaimed
+		}
+		return run
+	})
 }
 
 func conformance(runs []reports.Entry, planned int) checker.Conformance {
@@ -102,7 +118,7 @@ type comparison struct {
 	Options
 	systems []System
 	tried   []reports.Tried        // by system
-	extras  [][]experiment.Outcome // each by system; they give figures, but no verdict
+	extras  [][]experiment.Outcome // each by system; they broke no promise, and only give figures
 	failed  int                    // trials that could not be run
 	errs    []error                // from trials that have a verdict, such as a failed cleanup
 }
@@ -140,7 +156,7 @@ func (c *comparison) makeDir() (err error) {
 	return os.MkdirAll(c.Dir, 0o777)
 }
 
-// withExtras returns the runs of each system, followed by those that give no verdict.
+// withExtras returns the runs of each system, followed by its further trials.
 func (c *comparison) withExtras() []reports.Tried {
 	all := slices.Clone(c.tried)
 	for _, bySystem := range c.extras {

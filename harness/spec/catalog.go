@@ -195,12 +195,7 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 			return trial, err
 		}
 	case trial.Workload == nil:
-		all := append(workloads.All(), c.customWorkloads()...)
-		first := slices.IndexFunc(all, func(workload harness.Workload) bool {
-			lack, _ := harness.Serves(ctx, trial.Target, workload)
-			return lack == nil
-		})
-		trial.Workload = all[max(first, 0)]
+		trial.Workload = c.defaultWorkload(ctx, trial.Target)
 	}
 	custom := xslices.Map(c.customWorkloads(), harness.Workload.Name)
 	if err := claims.Validate(trial.Target.Claim, append(custom, trial.Workload.Name())...); err != nil {
@@ -212,6 +207,11 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	trial.Options.Engine = cmp.Or(t.Engine, trial.Options.Engine)
 	if lack, _ := harness.Serves(ctx, trial.Target, trial.Workload); lack != nil {
 		return trial, c.unsupported(ctx, trial, cmp.Or(t.Workload, trial.Workload.Name()), lack)
+	}
+	if t.Replay == "" {
+		if err := c.refuseUntestable(ctx, trial); err != nil {
+			return trial, err
+		}
 	}
 	warnings := c.unknownEvents(trial.Target)
 	if t.Replay == "" && claimsOnlyAP(trial.Target) {

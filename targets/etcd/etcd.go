@@ -45,6 +45,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/targets/images"
 	"github.com/rashomon-io/rashomon/targets/internal/published"
 	"github.com/rashomon-io/rashomon/targets/options"
@@ -169,7 +170,7 @@ func Target(options Options) harness.Target {
 		claim = history.Claim{CAP: "CP", Expect: slices.Concat(anomaly.OfLostLog(), anomaly.OfIsolation(), []string{string(anomaly.NodeCrashed)})}
 	}
 	all := new(registry)
-	return harness.Target{
+	target := harness.Target{
 		Name:        "etcd",
 		Options:     options.String(),
 		Claim:       claim,
@@ -192,6 +193,8 @@ func Target(options Options) harness.Target {
 
 		ReplicatedLog: harness.ReplicatedLog{Files: []string{walFiles}, Read: readWAL},
 	}
+	traits.Of(&target).ClaimsWhatApplies = true
+	return target
 }
 
 // elected is what a member logs that has won an election.

@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/base/typo"
 )
 
 // maxSuggested limits the keys that an error suggests.
@@ -69,15 +71,5 @@ func resembles(word, key string) bool {
 	if len(word) < 3 {
 		return false
 	}
-	for word != "" && key != "" && word[0] == key[0] {
-		word, key = word[1:], key[1:]
-	}
-	if word == "" {
-		return true
-	}
-	for word != "" && key != "" && word[len(word)-1] == key[len(key)-1] {
-		word, key = word[:len(word)-1], key[:len(key)-1]
-	}
-	swapped := len(word) == 2 && key == word[1:]+word[:1]
-	return swapped || max(len(word), len(key)) == 1
+	return strings.HasPrefix(key, word) || typo.OneApart(word, key)
 }

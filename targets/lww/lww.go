@@ -40,6 +40,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
@@ -48,7 +49,7 @@ const name = "lww"
 
 // Target returns the system. It brings no world, and has no leader.
 func Target() harness.Target {
-	return harness.Target{
+	target := harness.Target{
 		Name:       name,
 		Claim:      claim(),
 		NoFailover: true,
@@ -57,6 +58,8 @@ func Target() harness.Target {
 		Ready:      line.Ready,
 		Open:       line.Open,
 	}
+	traits.Of(&target).ClaimsWhatApplies = true
+	return target
 }
 
 // claim differs by workload, because counters, banks, logs and IDs read a register and write it back, so that their

@@ -42,6 +42,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 	"github.com/rashomon-io/rashomon/targets/internal/published"
 	"github.com/rashomon-io/rashomon/targets/options"
@@ -115,7 +116,7 @@ var elected = regexp.MustCompile(`Self is new JetStream cluster metadata leader`
 
 // Target returns the target. Its World is nil.
 func Target(options Options) harness.Target {
-	return harness.Target{
+	target := harness.Target{
 		Name:    "nats",
 		Options: options.String(),
 		Claim:   options.claim(),
@@ -135,6 +136,8 @@ func Target(options Options) harness.Target {
 
 		Maintenance: harness.Maintenance{Transfer: stepDown},
 	}
+	traits.Of(&target).ClaimsWhatApplies = true
+	return target
 }
 
 // claim is argued in the package comment.

@@ -34,6 +34,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/targets/internal/consensus"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
@@ -107,7 +108,7 @@ func Target(options Options) harness.Target {
 	if options.Reads == Lease {
 		settings = consensus.FixedTimeout()
 	}
-	return harness.Target{
+	target := harness.Target{
 		Name:    "raft",
 		Options: options.String(),
 		Claim:   claim,
@@ -128,6 +129,8 @@ func Target(options Options) harness.Target {
 		Elected:       consensus.Elected,
 		Settings:      settings,
 	}
+	traits.Of(&target).ClaimsWhatApplies = true
+	return target
 }
 
 // ready is Target.Ready: all nodes name the same leader, and it can commit.

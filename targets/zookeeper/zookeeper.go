@@ -56,6 +56,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/targets/images"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
@@ -147,7 +148,7 @@ func Target(options Options) harness.Target {
 	// "You cannot reliably see every change that happens to a node", says "ZooKeeper Watches" in the Programmer's Guide.
 	claim.Allow = []string{string(anomaly.MissedEvent)}
 	all := new(registry)
-	return harness.Target{
+	target := harness.Target{
 		Name:        "zookeeper",
 		Options:     options.String(),
 		Claim:       claim,
@@ -165,6 +166,8 @@ func Target(options Options) harness.Target {
 
 		ReplicatedLog: harness.ReplicatedLog{Files: []string{logFiles}, Read: readLog, Forgets: true},
 	}
+	traits.Of(&target).ClaimsWhatApplies = true
+	return target
 }
 
 // elected is what a server logs that leads a new epoch, which begins its transactions' numbers.

@@ -2,8 +2,10 @@ package sets
 
 import (
 	"fmt"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"slices"
+
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
@@ -19,12 +21,13 @@ func only(read history.Value, elements []int64) history.Value {
 	return history.Ints(kept...)
 }
 
-// Repeats looks for reads that returned an element more than once. That is a violation if the claim
-// forbids duplicate elements, and a warning unless a guarantee is about them.
-func Repeats(run *history.Run, answer *model.Answer) (warnings []string) {
+// Repeats looks for reads that returned an element more than once. That is a violation unless a guarantee
+// is about them. For a stored trial that did not promise it, the result is a note instead.
+func Repeats(run *history.Run, answer *model.Answer) (notes []string) {
 	var first string
 	claim := policy.Of(run.Manifest.Claim)
-	forbidden := claim.Forbids(anomaly.DuplicateElements)
+	promised := !run.IsTrial() || run.Manifest.Defaults.Has(defaults.WholeData)
+	forbidden := claim.Forbids(anomaly.DuplicateElements) || promised && !claim.Needs(guarantee.LateEffects)
 	var sorted []int64
 	reads := 0
 	for o := range run.History.Each() {
@@ -50,7 +53,7 @@ func Repeats(run *history.Run, answer *model.Answer) (warnings []string) {
 	if reads == 0 || forbidden || claim.Needs(guarantee.LateEffects) {
 		return nil
 	}
-	return []string{fmt.Sprintf(`Duplicate elements in %s: %s twice. To fail on that, forbid "duplicate elements" or, for work that is done later, claim "exactly once".`, sentence.Several(reads, "read"), first)}
+	return []string{fmt.Sprintf(`Duplicate elements in %s: %s twice.`, sentence.Several(reads, "read"), first)}
 }
 
 func addDuplicate(run *history.Run, answer *model.Answer, read *history.Operation, element int64) {
@@ -64,5 +67,9 @@ func addDuplicate(run *history.Run, answer *model.Answer, read *history.Operatio
 		answer.KeysInvalid++
 	}
 	answer.First = min(answer.First, read.Complete)
-	answer.Violations = append(answer.Violations, found.Confirmed().Candidates[0].Violation(run))
+	v := found.Confirmed().Candidates[0].Violation(run)
+	if claim := policy.Of(run.Manifest.Claim); !claim.Forbids(v.Anomaly) && !claim.Allows(v.Anomaly) {
+		v.Sentence += " " + policy.Allow(v.Anomaly).Advice(run.Manifest)
+	}
+	answer.Violations = append(answer.Violations, v)
 }

@@ -107,11 +107,11 @@ func gapsOf(run *history.Run, loads []*recovery) (gaps Gaps, uncoveredUpdates in
 	return gaps, count
 }
 
-// Notes say what makes a trial worth less than it seems, but change no verdict.
+// Notes are facts about how a trial went.
 func (f Findings) Notes(run *history.Run, s statistics.Statistics) []string {
 	return slices.Concat(
 		forcedStopWarning(run), f.unobserved, f.degraded, fewAnswers(run, s), stalls(run),
-		bypassed(run, s), neverCame(run, s), livenessNotes(run), rivals(run), conflicts(run), unconfirmed(run),
+		bypassed(run, s), livenessNotes(run), rivals(run), conflicts(run), unconfirmed(run),
 	)
 }
 

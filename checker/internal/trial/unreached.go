@@ -14,12 +14,12 @@ import (
 )
 
 // Unreached checks the families that could not reach the system. It returns why the first such
-// family makes the run vacuous, and warnings about the others.
+// family makes the run vacuous, and notes about the others.
 //
 // A family makes the run vacuous if the user named it, if the nodes are connected in a way that
 // evades it, or if no other family could reach the system either. A shrunk run may use neither
 // disks nor links, so only a bypass counts against it.
-func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warnings []string) {
+func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, notes []string) {
 	families := coverFamilies(run, firstLoss)
 	asked := requestedFamilies(run.Manifest)
 	anyPossible := slices.ContainsFunc(families, func(f *familyCoverage) bool { return f.Faults > 0 && f.Reach != counts.Unreachable })
@@ -30,7 +30,7 @@ func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warni
 		demanded := asked[f.Name].Named && !family.Named(f.Name).Default
 		switch {
 		case f.Reach == counts.Unreachable:
-			reason = fmt.Sprintf("The %s faults could not reach the system: %s. %s", f.Name, f.Detail, f.Advice)
+			reason = unreachedSentence(f.Coverage)
 			excused := f.refusal != "" && asked[f.Name].IfSupported
 			required = asked[f.Name].Named && !excused || f.misconfigured || !anyPossible || driverrun.IsScenario(run.Manifest)
 			if run.Manifest.Replayed {
@@ -45,10 +45,14 @@ func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, warni
 		if required && vacuous == "" {
 			vacuous = reason
 		} else if !required {
-			warnings = append(warnings, fmt.Sprintf("The %s faults could not reach the system. %s", f.Name, f.Advice))
+			notes = append(notes, fmt.Sprintf("The %s faults could not reach the system. %s", f.Name, f.Advice))
 		}
 	}
-	return vacuous, warnings
+	return vacuous, notes
+}
+
+func unreachedSentence(row counts.Coverage) string {
+	return fmt.Sprintf("The %s faults could not reach the system: %s. %s", row.Name, row.Detail, row.Advice)
 }
 
 const syncAdvice = "Configure the system to sync, or use powerloss to see what it loses."

@@ -9,15 +9,15 @@ import (
 
 // unreadReplicas names the victims of an ordinary schedule whose data no client has read. The cues of episodes have no reason,
 // because a later episode may still read the node.
-func unreadReplicas(run *history.Run) (caveats counts.NotTested) {
+func unreadReplicas(run *history.Run) (untested counts.NotTested) {
 	for _, e := range run.Events {
 		if cue.Of(e) != cue.Unread || e.Reason == "" {
 			continue
 		}
 		text := "some replicas were not read, because " + sentence.Clip(sentence.OneLine(e.Reason), maxLimitBytes)
 		for _, node := range e.Nodes {
-			caveats = append(caveats, counts.Untested{Text: text, Feature: node})
+			untested = append(untested, counts.Untested{Text: text, Feature: node})
 		}
 	}
-	return caveats
+	return untested
 }

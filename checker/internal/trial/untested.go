@@ -20,26 +20,26 @@ const (
 )
 
 // Untested returns what a history could not show, whether it is a trial's or imported.
-func Untested(run *history.Run, s statistics.Statistics, counter *counts.Counter) (caveats counts.NotTested) {
+func Untested(run *history.Run, s statistics.Statistics, counter *counts.Counter) (untested counts.NotTested) {
 	if run.Manifest.Replayed { // a shrunk run keeps only what its violation needs
 		return nil
 	}
 	unanswered := neverAnswered(run)
 	for _, kind := range slices.Sorted(maps.Keys(s.Kinds)) {
 		if s.Kinds[kind].OK == 0 {
-			caveats = append(caveats, counts.Untested{Text: neverSucceeded, Feature: string(kind)})
+			untested = append(untested, counts.Untested{Text: neverSucceeded, Feature: string(kind)})
 		} else if nodes := unanswered[kind]; len(nodes) > 0 {
-			caveats = append(caveats, counts.Untested{Text: neverSucceeded, Feature: string(kind) + " at " + strings.Join(nodes, " and ")})
+			untested = append(untested, counts.Untested{Text: neverSucceeded, Feature: string(kind) + " at " + strings.Join(nodes, " and ")})
 		}
 	}
-	caveats = append(caveats, unobserved(run)...)
+	untested = append(untested, unobserved(run)...)
 	if idleDuringFaults(run) {
-		caveats = append(caveats, counts.Untested{Text: "no operation succeeded while a fault was active"})
+		untested = append(untested, counts.Untested{Text: "no operation succeeded while a fault was active"})
 	}
 	if counter != nil && mayHideDuplicate(run) {
-		caveats = append(caveats, counts.Untested{Text: "updates with unknown outcomes could hide one that was applied twice", Feature: string(history.Increment)})
+		untested = append(untested, counts.Untested{Text: "updates with unknown outcomes could hide one that was applied twice", Feature: string(history.Increment)})
 	}
-	return caveats
+	return untested
 }
 
 // neverAnswered returns, for each kind of update, the nodes that answered none although they acknowledged other updates.

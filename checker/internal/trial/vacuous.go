@@ -60,7 +60,7 @@ func NoFault(run *history.Run) string {
 	return ""
 }
 
-// oneSided says why a history proves nothing if it has updates and none succeeded, or reads and
+// oneSided says why a history proves nothing if it has no update that succeeded, or has reads and
 // none succeeded.
 func oneSided(run *history.Run) string {
 	var updates, reads int
@@ -88,6 +88,8 @@ func oneSided(run *history.Run) string {
 	switch {
 	case updates > 0 && !updated:
 		return fmt.Sprintf("No update succeeded (%d failed or timed out), so there was nothing to lose. Check the client errors.", updates)
+	case !updated && !hasInitial:
+		return "The history has no update, so there was nothing to lose."
 	case reads > 0 && !read:
 		return fmt.Sprintf("No read succeeded (%d failed or timed out), so nothing was observed. Check the client errors.", reads)
 	}

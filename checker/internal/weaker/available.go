@@ -6,10 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
-
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
@@ -20,15 +17,13 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Available checks that no outage outlasts the bound while the needed nodes are up and connected.
 func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
-	switch {
-	case j.Run.History.Untimed || j.Run.History.SessionsOnly:
+	if j.Run.History.Untimed || j.Run.History.SessionsOnly {
 		return Finding{Undecided: untimed}
-	case j.Model.Has(history.Acquire):
-		return Finding{Inapplicable: "a lock that is not granted may be held"}
 	}
 	b := outageBound{run: j.Run, record: service.Of(j.Run).WithKinds(), bound: g}
 	claim := j.Policy.Tolerated(failover.Promised(j.Run.Manifest))
@@ -40,6 +35,7 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 	}
 	b.checkNeeded(claim)
 	b.Unexercised = "the needed nodes were never up and connected for longer than the bound, with requests being sent"
+	b.TooShort = true
 	b.Detail = "the smallest bound that the run kept is " + sentence.Seconds(b.longest)
 	if b.Violation != nil {
 		b.Violation.Sentence += neededBound(b.longest)
@@ -56,7 +52,7 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 		b.doubt("an outage exceeded the bound, but the harness itself stalled meanwhile")
 	}
 	if claim != "" && !b.underFault && b.Holds() && len(j.Run.Nodes()) > 2 {
-		b.Untested = counts.Untested{Text: "no absence of a node outlasted the bound", Feature: g.Text}
+		b.Partly = "no absence of a node outlasted the bound"
 	}
 	return b.Finding
 }

@@ -66,7 +66,7 @@ func (j *judge) Converges(ctx context.Context, g guarantee.Guarantee) Finding {
 	if ctx.Err() != nil {
 		f.doubt(outOfTime)
 	}
-	f.count(tested, fmt.Sprintf("no read came after %v without a fault, so none could have broken it; lengthen the recovery phase (--recovery)", g.Time))
+	f.countInTime(tested, fmt.Sprintf("no read came after %v without a fault, so none could have broken it; lengthen the recovery phase (--recovery)", g.Time))
 	return f
 }
 

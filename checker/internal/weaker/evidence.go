@@ -69,9 +69,9 @@ func (j *judge) countStale(f *Finding, g guarantee.Guarantee) {
 			return j.changes(&o) && (j.Run.Manifest.Kinds.Of(o.Kind).Compares || versioned)
 		}), "no compare-and-set succeeded, and other writes are linearizable in any history")
 	case g.Time > 0:
-		f.count(j.readsBehind(g), fmt.Sprintf("no read began more than %v after an update of its key; run longer", g.Time))
+		f.countInTime(j.readsBehind(g), fmt.Sprintf("no read began more than %v after an update of its key; run longer", g.Time))
 	default:
-		f.count(j.readsBehind(g), fmt.Sprintf("no read began after more than %s of its key; run longer", plural.Count(g.Versions, "update")))
+		f.countInTime(j.readsBehind(g), fmt.Sprintf("no read began after more than %s of its key; run longer", plural.Count(g.Versions, "update")))
 	}
 }
 

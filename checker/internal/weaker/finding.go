@@ -17,13 +17,17 @@ type Finding struct {
 	Inapplicable string
 	// Undecided says why the run may have broken it.
 	Undecided string
-	// Unexercised says why nothing in the run could have broken it. Needed means that the run then cannot pass.
+	// Unexercised says why nothing in the run could have broken it. Needed means that this also keeps a stored run from
+	// passing that did not have to test its whole claim. TooShort means that a longer run would have had an occasion.
 	Unexercised string
 	Needed      bool
+	TooShort    bool
 	// Evidence counts the operations that could have broken it. Detail says by what margin it held.
 	Evidence int
 	Detail   string
-	// Untested is a part of the guarantee that the run did not test. Note is a sentence on the limits of the check.
+	// Partly names a part of a guarantee that the run did not exercise, although a run with another timing would.
+	Partly string
+	// Untested is a part that no such run can test. Note is a sentence on the limits of the check.
 	Untested counts.Untested
 	Note     string
 }
@@ -68,6 +72,12 @@ func (f Finding) IsUnexercised() bool { return f.Clean() && f.Evidence == 0 }
 
 // count sets the evidence, and the reason to give if there is none.
 func (f *Finding) count(evidence int, without string) { f.Evidence, f.Unexercised = evidence, without }
+
+// countInTime is like count, for evidence that only a run which outlasts the bound has.
+func (f *Finding) countInTime(evidence int, without string) {
+	f.count(evidence, without)
+	f.TooShort = true
+}
 
 // doubt adds a reason for which the run may have broken the guarantee, unless it is empty.
 func (f *Finding) doubt(reason string) { f.Undecided = cmp.Or(f.Undecided, reason) }

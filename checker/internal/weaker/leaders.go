@@ -44,7 +44,7 @@ func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) 
 	} else if slices.ContainsFunc(possible, breaks) {
 		f.doubt(mayHaveOverlapped(longest(possible)))
 	} else if unseen := longest(overlapsOf(j.Run, untilSeenAgain(spans))); unseen.running > max(g.Time, shortestUnseen) {
-		// A correct leader that is cut off may be unable to answer too, so this cannot keep the run from passing.
+		// A correct leader that is cut off may be unable to answer too, so another trial can make up for this one.
 		f.count(0, fmt.Sprintf("whether %s and %s both led for %s from %s, because the leader query failed at one of them; "+
 			"let it answer from the node's own state during faults",
 			unseen.first.Node, unseen.second.Node, sentence.Seconds(unseen.running), sentence.Seconds(unseen.From)))
@@ -61,7 +61,12 @@ func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) 
 	}
 	if shards := unchanged(j.Run, spans); len(shards) > 0 {
 		const maxNamed = 3
-		f.Untested = counts.Untested{Text: "the leader never changed", Feature: sentence.OneLine(strings.Join(plural.Abridge(shards, maxNamed), ", "))}
+		names := sentence.OneLine(strings.Join(plural.Abridge(shards, maxNamed), ", "))
+		if len(shards) < len(xslices.Set(spans, func(s leadership.Span) string { return s.Shard })) || j.Run.Manifest.NoFailover {
+			f.Untested = counts.Untested{Text: "the leader never changed", Feature: names}
+		} else {
+			f.Partly = "the leader never changed (" + names + ")"
+		}
 	}
 	return f
 }
@@ -94,6 +99,7 @@ func countAnswers(f *Finding, run *history.Run, g guarantee.Guarantee, spans []l
 		f.Unexercised = "the run had no fault, and the leader never changed"
 	case watched-challenged <= g.Time:
 		f.Unexercised = fmt.Sprintf("the run ended within %v of its first fault or change of leader; run longer", g.Time)
+		f.TooShort = true
 	default:
 		f.Evidence = int(xslices.Sum(spans, func(s leadership.Span) int64 { return s.Answers }))
 	}

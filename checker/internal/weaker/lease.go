@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/locks"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
@@ -25,7 +24,7 @@ func (j *judge) Lease(_ context.Context, g guarantee.Guarantee) (f Finding) {
 	}
 	f.Note = locks.OutlivedLease(j.Run)
 	if outstayed == 0 {
-		f.Untested = counts.Untested{Text: "no lock was released after its lease", Feature: g.Text}
+		f.Partly = "no lock was released after its lease"
 	}
 	return f
 }

@@ -50,7 +50,7 @@ func (j *judge) LastWriterWins(ctx context.Context, g guarantee.Guarantee) Findi
 	case report.Difference() != "":
 		f.Unexercised = "no write has won, because " + report.Difference()
 	default:
-		f.count(found.Tested, "no two writes of a key were further apart than the tolerance and the clock errors, so any order was allowed")
+		f.countInTime(found.Tested, "no two writes of a key were further apart than the tolerance and the clock errors, so any order was allowed")
 	}
 	if j.Run.History.Untimed && found.Tolerated > 0 {
 		f.doubt(untimed)
@@ -94,6 +94,7 @@ func (j *judge) LosesAtMost(ctx context.Context, g guarantee.Guarantee) Finding 
 		f.Unexercised = fmt.Sprintf("every update was within %v of a fault's start or end, so none could have broken it; lengthen --warmup or the faults", g.Time)
 		lost, _ := report.Lost()
 		f.Needed = lost > 0 || report.ReadBack == 0
+		f.TooShort = !f.Needed
 		return f
 	}
 	f.Evidence, f.Detail = protected, "the smallest bound that this run kept is "+sentence.Seconds(kept)

@@ -13,7 +13,6 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/counters"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
@@ -66,7 +65,7 @@ func Check(ctx context.Context, t Trial) []Finding {
 		if t.Model.OnlyDrivers && !g.WithoutClients {
 			return Finding{Unexercised: NeedsClient}
 		}
-		if refusal := t.Model.Refusal(g.Rules); refusal != "" {
+		if refusal := t.Policy.Refusal(g, t.Model); refusal != "" {
 			return Finding{Inapplicable: refusal}
 		}
 		f := guarantee.Check(ctx, j, g)
@@ -221,7 +220,7 @@ func (j *judge) AddWins(ctx context.Context, _ guarantee.Guarantee) Finding {
 	f.count(evidence.Elements, "the check needs a remove of an element that the client had seen, and final reads that agree on it")
 	f.Needed = true
 	if f.Holds() && evidence.Conflicts == 0 {
-		f.Untested = counts.Untested{Text: "no partition separated an add from a remove", Feature: history.AddWins}
+		f.Partly = "no partition separated an add from a remove"
 	}
 	return f
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
@@ -80,7 +79,7 @@ func (j *judge) Work(_ context.Context, g guarantee.Guarantee) (f Finding) {
 	case len(repeated) > 0:
 		f.Detail = fmt.Sprintf(`%s ran more than once, which "exactly once" would forbid`, plural.Count(len(repeated), "job"))
 	case once && waited < g.Time:
-		f.Untested = counts.Untested{Text: "the run ended before the bound, so a later retry could repeat a job", Feature: g.Text}
+		f.Partly = "the run ended before the bound, so a later retry could repeat a job"
 	}
 	missing := xslices.Filter(owed, func(o *job) bool { return o.last == nil || o.last.Invoke < final })
 	if len(missing) == 0 || f.Broken {

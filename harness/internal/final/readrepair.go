@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
@@ -17,10 +18,11 @@ const repairReads = 20
 // DetectReadRepair reads the unread keys one by one, outside the history. If that seems to repair one, it gives the
 // system time to repair the others by itself, and records an event if reading repairs one of those too.
 func (f Reads) DetectReadRepair(ctx context.Context, keys []string) {
-	if f.Limits.Claim.Bound(guarantee.CalmForBound) > 0 { // the first final reads must test that bound
+	hasBound := f.Limits.Claim.Bound(guarantee.CalmForBound) > 0 // the first final reads must test that bound
+	if hasBound || f.Limits.Claim.Allows(anomaly.Diverged) {
 		return
 	}
-	wait := f.Limits.Cache()
+	wait := f.Limits.Unread()
 	waited := false
 	for i, key := range keys {
 		disagree, answered := f.readKey(ctx, key)

@@ -36,10 +36,7 @@ const (
 	// lack an update, only a cache or a batch can still be holding it.
 	virtualSyncTimeout  = 5 * time.Minute
 	virtualCacheTimeout = 90 * time.Second
-	// A trial outlasts a claimed bound only up to these limits.
-	maxOutlasted        = time.Minute
-	maxOutlastedVirtual = time.Hour
-	// It waits up to these for work that is missing, and up to maxClockWait more for wrong clocks.
+	// A trial waits up to these for work that is missing, and up to maxClockWait more for wrong clocks.
 	maxRetry        = 10 * time.Minute
 	maxRetryVirtual = 24 * time.Hour
 	maxClockWait    = time.Minute
@@ -119,8 +116,16 @@ func (l Limits) CatchUp(disagree bool) time.Duration {
 	return l.Settle()
 }
 
+// Unread is how long replicas may disagree about a key that nobody reads.
+func (l Limits) Unread() time.Duration {
+	if l.Virtual {
+		return cmp.Or(l.Requested.Settle, virtualSyncTimeout)
+	}
+	return cmp.Or(l.Requested.Settle, ReplicaRetry)
+}
+
 // Repeats is how long an idle system may take to repeat work that it has done.
-func (l Limits) Repeats() time.Duration { return l.retry(l.Cache(), maxOutlasted) }
+func (l Limits) Repeats() time.Duration { return l.retry(l.Cache(), guarantee.LongestOutlasted(false)) }
 
 // retry returns the claim's bound on work with an allowance for wrong clocks. It uses the usual wait if there is no bound, or
 // if that exceeds the limit for real time.
@@ -134,11 +139,8 @@ func (l Limits) retry(usual, realLimit time.Duration) time.Duration {
 
 // Outlasted returns the claim's longest bound with the given need, or 0 if the trial does not wait for it.
 func (l Limits) Outlasted(need guarantee.Needs) time.Duration {
-	bound, limit := l.Claim.Bound(need), maxOutlasted
-	if l.Virtual {
-		limit = maxOutlastedVirtual
-	}
-	if bound > limit || l.Requested.Settle != 0 {
+	bound := l.Claim.Bound(need)
+	if bound > guarantee.LongestOutlasted(l.Virtual) || l.Requested.Settle != 0 {
 		return 0
 	}
 	return bound
@@ -146,7 +148,8 @@ func (l Limits) Outlasted(need guarantee.Needs) time.Duration {
 
 // NeedsAgreement reports whether the claim allows a replica to lag, but not to stay behind.
 func (l Limits) NeedsAgreement() bool {
-	return l.Claim.Needs(guarantee.Agreement) || l.needsLateUpdates()
+	agreesByDefault := l.Claim.MayBeLate() && !l.Claim.Allows(anomaly.Diverged)
+	return l.Claim.Needs(guarantee.Agreement) || l.needsLateUpdates() || agreesByDefault
 }
 
 // needsLateUpdates reports whether the claim allows updates to be late, but not to be lost.

@@ -1,4 +1,4 @@
-// Package promises adds up what several trials showed of each promise, for hunts and campaigns.
+// Package promises adds up what several trials showed of each promise, for hunts, comparisons and campaigns.
 package promises
 
 import (
@@ -15,21 +15,17 @@ type Tally []*Total
 // A Total is a promise with the strongest status that it had in any trial, and the evidence of all such trials.
 type Total struct {
 	checker.Promise
-	Seed    uint64 // the first one with that status
-	Trials  int    // with that status
-	Waiting int    // trials that pass once another one has exercised the promise
+	Seed   uint64 // the first one with that status
+	Trials int    // with that status
 }
 
-// strength orders the results of a promise. One that a trial left unchecked for another reason than a lack of occasion, such
-// as a bound on outages beside a missing failover, has not held just because it did in other trials.
+// strength orders the results of a promise.
 func strength(p checker.Promise) (rank int) {
-	switch {
-	case p.Status == checker.Broken:
-		rank = 6
-	case p.Status == checker.Held:
-		rank = 2
-	case p.Named && !p.Required && !p.Unexercised:
+	switch p.Status {
+	case checker.Broken:
 		rank = 4
+	case checker.Held:
+		rank = 2
 	}
 	if p.Required {
 		rank++
@@ -41,7 +37,10 @@ func strength(p checker.Promise) (rank int) {
 func (t *Tally) Add(seed uint64, trial checker.Promises) {
 	for _, p := range trial {
 		if p.Status == checker.Held && TestedTooLittle(trial) {
-			continue
+			if !p.Named {
+				continue
+			}
+			p = checker.Promise{Name: p.Name, Status: checker.NotChecked, Named: true, Required: true, Unexercised: true, Detail: "its trials tested too little"}
 		}
 		if p.Status == checker.Held { // its margin is that of one trial
 			p.Detail = ""
@@ -57,10 +56,21 @@ func (t *Tally) Add(seed uint64, trial checker.Promises) {
 			total.Evidence += p.Evidence
 			total.Trials++
 		}
-		if p.Required && p.Unexercised && OnlyUnexercised(trial) {
-			total.Waiting++
+	}
+}
+
+// Expect adds promises of the command that no trial has mentioned.
+func (t *Tally) Expect(promises checker.Promises) {
+	for _, p := range promises {
+		if t.find(p.Name) == nil {
+			*t = append(*t, &Total{Promise: p})
 		}
 	}
+}
+
+// Promises returns the totals. Their Conformance is the verdict of a command whose trials have all been decided.
+func (t Tally) Promises() checker.Promises {
+	return xslices.Map(t, func(total *Total) checker.Promise { return total.Promise })
 }
 
 func (t *Tally) find(name string) *Total {

@@ -1,15 +1,17 @@
 package summary
 
 import (
+	"fmt"
+
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
-// addPromises adds what the verdict does not say about the promises: those that broke without failing the run, the
-// margins of those that held, and why others were not checked. It returns the warnings that it has added.
-func (s *Summary) addPromises(result checker.Result) (warnings []string) {
+// addPromises adds what the verdict does not say about the promises: the margins of those that held, and why others were
+// not checked.
+func (s *Summary) addPromises(result checker.Result) {
 	if result.Verdict == checker.Invalid {
 		s.NameHeld(result.Promises)
 	}
@@ -18,25 +20,19 @@ func (s *Summary) addPromises(result checker.Result) (warnings []string) {
 		switch {
 		case claims.IsKnown(p.Name):
 			s.Known = append(s.Known, KnownRow(p, "this trial"))
-		case p.Name == claims.TrueAnswers:
-			s.Client = p.Detail
-		case p.Status == checker.Broken && !p.Required:
-			warnings = append(warnings, p.Detail)
 		case p.Status == checker.Held && p.Detail != "":
 			margins = append(margins, p.Name+": "+p.Detail)
 		case p.Status != checker.NotChecked || p.Required:
 		case p.Named:
-			s.NotTested = append(s.NotTested, p.Detail)
+			s.NotTested = append(s.NotTested, fmt.Sprintf("%q, because %s", p.Name, p.Detail))
 		case p.Name == claims.Kept && result.Verdict == checker.Invalid && s.Verdict == Pass:
 			s.NotTested = append(s.NotTested, "whether "+p.Name+", because "+p.Detail)
 		}
 	}
 	s.NotTested = xslices.Distinct(s.NotTested)
-	s.addWarnings(warnings)
 	if s.Verdict != Fail {
 		s.AddSome("held", margins)
 	}
-	return append(warnings, s.Client)
 }
 
 // NameHeld adds the promises that the claim names, and that held, to the reason of a pass with allowed violations.

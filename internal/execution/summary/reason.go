@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
-// Reason explains the worst verdict among the runs, without their caveats.
+// Reason explains the worst verdict among the runs.
 func Reason(runs []Entry) string {
 	failed, undecided := those(Fail, runs), those(Inconclusive, runs)
 	var violators, anomalies []string

@@ -63,7 +63,8 @@ func Of(run *history.Run, result checker.Result) Summary {
 	if why := result.Why(); why != "" && s.Verdict != Inconclusive {
 		s.NotTested = append(s.NotTested, why)
 	}
-	warned := s.addPromises(result)
+	s.Client = result.Client
+	s.addPromises(result)
 	if run.IsTrial() {
 		s.Add("tested", fmt.Sprintf("%s, %s, seed %d", work(run, figures), Faults(figures.Faults), run.Manifest.Seed))
 		s.addRoles(run.Manifest)
@@ -79,7 +80,9 @@ func Of(run *history.Run, result checker.Result) Summary {
 	if s.Verdict == Pass && run.IsTrial() && (!scenario || run.Manifest.RatePerSecond > 0) { // Steps alone are too sparse.
 		s.addService(figures)
 	}
-	s.addWarnings(xslices.Filter(result.Notes, func(text string) bool { return !slices.Contains(warned, text) }))
+	for _, note := range xslices.Distinct(result.Notes) {
+		s.Add("note", note)
+	}
 	if violations := result.Foremost(claim); s.Verdict == Fail {
 		if len(violations) > 0 {
 			s.Show(run, violations[0])
@@ -173,14 +176,7 @@ func Faults(byFamily map[string]int) string {
 	return plural.Count(total, "fault") + " (" + frequency.List(byFamily) + ")"
 }
 
-// addWarnings adds a row for each distinct text.
-func (s *Summary) addWarnings(texts []string) {
-	for _, text := range xslices.Distinct(texts) {
-		s.Add("note", text)
-	}
-}
-
-// maxListed is the number of rows with one label, other than warnings.
+// maxListed is the number of rows with one label, other than notes.
 const maxListed = 3
 
 // AddSome adds a row for each of the first few texts, and counts the others.

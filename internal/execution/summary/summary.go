@@ -113,7 +113,7 @@ func (s Summary) rowLines(columns int) []string {
 		return []string{pad(r.Label) + oneline.Line(r.Text)}
 	}
 	return slices.Concat(
-		wrapped(Row{Label: "warning", Text: s.Client}),
+		wrapped(Row{Label: "client", Text: s.Client}),
 		wrapped(s.Cause...),
 		oneLine(Row{Label: "finding", Text: s.Finding}),
 		wrapped(Row{Label: "data loss", Text: s.Lost}),

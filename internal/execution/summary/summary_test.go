@@ -121,13 +121,13 @@ func TestLastLineHasTheWholeVerdict(t *testing.T) {
 	}
 }
 
-func TestEveryWarningIsShown(t *testing.T) {
-	warnings := []string{"first", "second", "third", "fourth", "fifth"}
+func TestEveryNoteIsShown(t *testing.T) {
+	notes := []string{"first", "second", "third", "fourth", "fifth"}
 	for _, conformance := range []checker.Conformance{checker.AsClaimed, checker.NotAsClaimed, checker.Undecided} {
-		text := Of(&history.Run{}, checker.Result{AsClaimed: conformance, Notes: warnings}).String()
-		for _, warning := range warnings {
-			if !strings.Contains(text, "\nwarning        "+warning) {
-				t.Errorf("the %s warning is missing:\n%s", warning, text)
+		text := Of(&history.Run{}, checker.Result{AsClaimed: conformance, Notes: notes}).String()
+		for _, note := range notes {
+			if !strings.Contains(text, "\nnote           "+note) {
+				t.Errorf("the %s note is missing:\n%s", note, text)
 			}
 		}
 	}
@@ -135,7 +135,7 @@ func TestEveryWarningIsShown(t *testing.T) {
 
 func TestNoLineIsAWorkflowCommand(t *testing.T) {
 	for padding := range maxColumns {
-		logged := strings.Repeat("x", padding) + " ::warning::from-a-node ##[error]x"
+		logged := strings.Repeat("x", padding) + " ::note::from-a-node ##[error]x"
 		s := Summary{Verdict: Fail, Reason: logged, Sentence: logged, Witness: []string{logged}, Cause: []Row{{Text: logged}}}
 		for line := range strings.Lines(s.ForPipe()) {
 			if strings.HasPrefix(strings.TrimSpace(line), "::") || strings.Contains(line, "##[") {

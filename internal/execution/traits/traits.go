@@ -18,4 +18,6 @@ type Declared struct {
 	InstallBuildsClients bool
 	// PrepareChecksReadiness means that Prepare is the last part of the readiness check, so nodes may still be restarted during it.
 	PrepareChecksReadiness bool
+	// ClaimsWhatApplies means that each guarantee is claimed only for the workloads that can test it.
+	ClaimsWhatApplies bool
 }

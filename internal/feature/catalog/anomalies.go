@@ -104,7 +104,7 @@ var anomalies = map[string]map[anomaly.Name]string{
 		anomaly.Internal:           "a transaction contradicted its own earlier reads or writes",
 		anomaly.DirtyUpdate:        "a transaction updated a value that a failed transaction wrote",
 		anomaly.IncompatibleOrder:  "two reads returned the elements of a list in different orders",
-		anomaly.DuplicateElements:  "an element that was appended once appears twice in a list; in a set, this counts only if it is forbidden",
+		anomaly.DuplicateElements:  "an element that was appended once appears twice in a list or a set",
 	},
 	"Node failures": {
 		anomaly.NoProgress:      "in a liveness check, a healthy majority served no reads or no updates within the recovery timeout; or a running node stopped answering, although the claim is that every node answers",

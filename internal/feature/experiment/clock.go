@@ -84,7 +84,7 @@ func (e *experiment) runClockCases(ctx context.Context, shared plan) []Outcome {
 		outcomes[i] = system.Clock(ctx, trial)
 		outcomes[i].Seed = e.Seed
 		e.reportError(ctx, system, outcomes[i])
-		if named && outcomes[i].violated() && !slices.ContainsFunc(e.outcomes[i], Outcome.violated) {
+		if outcomes[i].violated() && !slices.ContainsFunc(e.outcomes[i], Outcome.violated) {
 			outcomes[i].Clock = true
 			e.outcomes[i] = append(e.outcomes[i], outcomes[i])
 			outcomes[i] = Outcome{}

@@ -45,8 +45,7 @@ type Options struct {
 // A Result is the outcome of a comparison.
 type Result struct {
 	// Outcomes has each system's trials in the order of their seeds. The measuring trial is among them only if
-	// it could not be run, or if it alone violated the claim. So is the clock case, if the user asked for clock
-	// faults and it alone violated the claim.
+	// it could not be run, or if it alone violated the claim. So is the clock case, if it alone violated the claim.
 	Outcomes [][]Outcome
 	// Clocks has each system's clock case otherwise, which gives figures but no verdict. It is zero if there was none.
 	Clocks []Outcome

@@ -40,7 +40,7 @@ func (d Description) brief(knownFindings string) summary.Summary {
 		s.NameHeld(r.Promises)
 	}
 	for _, w := range d.warnings {
-		s.Add("warning", w.text)
+		s.Add("note", w.text)
 	}
 	switch s.Verdict {
 	case summary.Fail:
@@ -48,7 +48,7 @@ func (d Description) brief(knownFindings string) summary.Summary {
 	case summary.Pass:
 		d.addPass(&s)
 	default:
-		s.NotTested = slices.Concat(d.caveats, d.neverHeld, d.gaps)
+		s.NotTested = slices.Concat(d.untested, d.neverHeld, d.gaps)
 		d.addTested(&s, "")
 		for _, setback := range d.setbacks {
 			s.AddFrequent(setback.shortLabel, "trial", setback.reasons)
@@ -58,7 +58,7 @@ func (d Description) brief(knownFindings string) summary.Summary {
 }
 
 func (d Description) addFailure(s *summary.Summary, knownFindings string) {
-	s.NotTested = d.caveats // The gaps say little, because the hunt may have stopped after any number of seeds.
+	s.NotTested = d.untested // The gaps say little, because the hunt may have stopped after any number of seeds.
 	d.findings[0].show(s)
 	for _, other := range d.findings[1:] {
 		if other.Expected {
@@ -84,7 +84,7 @@ func (d Description) addPass(s *summary.Summary) {
 	if n := frequency.Total(d.result.Vacuous); n > 0 {
 		vacuous = []string{plural.Count(n, "trial") + " tested too little to count"}
 	}
-	s.NotTested = slices.Concat(d.caveats, d.neverHeld, vacuous, d.gaps, d.unused)
+	s.NotTested = slices.Concat(d.untested, d.neverHeld, vacuous, d.gaps, d.unused)
 	d.addTested(s, "")
 	if episodes := d.result.episodes.headline(); episodes != "" {
 		s.Add("episodes", episodes)

@@ -25,11 +25,11 @@ type Description struct {
 	reason   string // for the verdict
 	lost     string // in all seeds; empty unless updates were lost
 	findings []describedFinding
-	// Notes do not change the verdict. Known has the known findings, and what the seeds have avoided.
+	// Warnings do not change the verdict. Known has the known findings, and what the seeds have avoided.
 	warnings []warning
 	known    rows
-	// These say what was not tested: what the user asked for, sometimes assertions, sorts of trial, and fault families.
-	caveats, neverHeld, gaps, unused []string
+	// These say what was not tested: what every seed left out, sometimes assertions, sorts of trial, and fault families.
+	untested, neverHeld, gaps, unused []string
 	// These have the figures about leaders, about all violations, and about code and determinism.
 	leaders, violations, coverage rows
 	setbacks                      []setback
@@ -89,7 +89,7 @@ func Describe(r Result) Description {
 		d.known.add("avoided", plural.And(counted(r.Avoided, "trial"))+"; in the other trials, a finding can hide a second bug with the same symptom")
 	}
 	if len(r.NotTested) > 0 && r.Trials > 0 {
-		d.caveats = []string{r.NotTested.String()}
+		d.untested = []string{r.NotTested.String()}
 	}
 	if len(r.NeverHappened) > 0 {
 		d.neverHeld = []string{"sometimes assertions that never held: " + strings.Join(r.NeverHappened, ", ")}
@@ -136,6 +136,8 @@ func (r Result) reason() string {
 		return fmt.Sprintf("%d of %s could not be decided", frequency.Total(r.Undecided), count)
 	case r.Trials <= frequency.Total(r.Vacuous):
 		return "no trial tested enough to count as a pass"
+	case r.whyUntested() != "":
+		return "no violations found in " + count + ", but not everything was tested: " + r.whyUntested()
 	case summary.OnlyKnown(r.Promises) != "":
 		return summary.OnlyKnown(r.Promises) + " in " + count
 	case len(r.Findings) > 0:
@@ -166,9 +168,6 @@ func (r Result) warnings() (all []warning) {
 	}
 	if r.episodes != nil && r.episodes.sharedTerm != "" && r.Conformance() != checker.NotAsClaimed {
 		all = append(all, warning{text: r.episodes.sharedTerm})
-	}
-	for _, text := range r.tolerated {
-		all = append(all, warning{text: text})
 	}
 	if e := r.NeedsPOSIX; e != nil {
 		const format = "%s after a power loss, if the file system is not ext4: a directory was not synced; see %s. To fail on this, claim posix: true"

@@ -99,14 +99,15 @@ func (d Description) page(seeds findings.Tally) findings.Hunt {
 		}
 	}
 	for _, w := range d.warnings {
-		group := findings.Group{Title: "only a warning", Sentence: w.text}
+		group := findings.Group{Title: "note", Sentence: w.text}
 		if e := w.example; e != nil {
 			group = findings.Group{Title: group.Title, Notes: []string{w.text}, Sentence: e.Violation.Sentence, Dir: e.Dir, Commands: []string{e.Command}}
 		}
 		page.Groups = append(page.Groups, group)
 	}
-	page.NotTested = slices.Concat(d.caveats, d.neverHeld, d.gaps, d.unused, d.setbackLines())
+	page.NotTested = slices.Concat(d.untested, d.neverHeld, d.gaps, d.unused, d.setbackLines())
 	page.Coverage = slices.Concat(d.coverage, d.leaders, d.known).lines()
+	page.Coverage = append(page.Coverage, r.notes...)
 	page.Episodes = r.episodes.grids()
 	if code := r.Code; code != nil {
 		page.Functions, page.ErrorPaths, page.Rare = code.Functions, code.ErrorPaths, code.Rare

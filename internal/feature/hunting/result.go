@@ -10,7 +10,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
 )
@@ -32,7 +31,7 @@ type Result struct {
 	lossySeeds  int // that contribute to it
 	// Promises are those of all seeds. One is broken if any seed broke it, and otherwise held if it held in any.
 	Promises checker.Promises
-	// NotTested are what the hunt was asked to test and no seed did.
+	// NotTested is what no seed tested, apart from promises.
 	NotTested counts.NotTested
 
 	// Trials counts the seeds that ran to a verdict or crashed a node.
@@ -76,13 +75,13 @@ type Result struct {
 	leaderFaults int  // those that LeaderChanges is a part of
 	elections    *int // nil unless the nodes log them
 
-	known     []summary.Row // one for each known finding
-	client    string        // why the client seems wrong, if it does
-	tolerated []string      // the promises that seeds broke without failing
-	replaced  []error       // why some sorts of seed could not be run
-	skipped   []string      // what the trials after the seeds could not test, and why
-	saved     []string      // the directories of all runs, if the search saves them all
-	unsaved   []string      // those of Unexpected that no saved run shows, each with a seed
+	known    []summary.Row // one for each known finding
+	client   string        // why the client seems wrong, if it does
+	notes    []string      // of the first seed that had any
+	replaced []error       // why some sorts of seed could not be run
+	skipped  []string      // what the trials after the seeds could not test, and why
+	saved    []string      // the directories of all runs, if the search saves them all
+	unsaved  []string      // those of Unexpected that no saved run shows, each with a seed
 
 	advice map[checker.Conformance][]summary.Row // for the author of a rashomontest.System, by the seeds' verdict
 }
@@ -132,16 +131,15 @@ type Example struct {
 // Title names the anomaly.
 func (e Example) Title() string { return e.Violation.Title() }
 
-// Conformance is the hunt's verdict. It is AsClaimed only if every seed ran and was decided, at least
-// one was not vacuous, and none violated the claim.
+// Conformance is the hunt's verdict. If every seed ran and was decided, it is that of its Promises.
 func (r Result) Conformance() checker.Conformance {
 	switch {
 	case slices.ContainsFunc(r.Findings, func(f Finding) bool { return !f.Expected }):
 		return checker.NotAsClaimed
-	case r.Interrupted || len(r.NotRun) > 0 || len(r.Undecided) > 0 || r.Trials <= frequency.Total(r.Vacuous):
+	case r.Interrupted || len(r.NotRun) > 0 || len(r.Undecided) > 0:
 		return checker.Undecided
 	}
-	return checker.AsClaimed
+	return r.Promises.Conformance()
 }
 
 // Summary describes in a few lines how much the hunt tested. It does not list the findings.

@@ -80,6 +80,8 @@ func (s *search) run(ctx context.Context) (Result, error) {
 		s.options.Seeds = min(s.options.Seeds, checkEpisodeSeeds)
 	}
 	totals := s.newTally(s.firstSeed)
+	totals.expected = series.Mix.NamedFaults()
+	totals.hunts = true
 	unused := series.Mix.Workloads()
 	err := s.runSeeds(ctx, series, totals, func(run trialloop.Run) (last bool) {
 		unused = slices.DeleteFunc(unused, func(name string) bool { return name == run.Trial.Workload })
@@ -93,7 +95,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	result := totals.result()
 	result.Code, result.replaced = codeCoverage(&totals.code, s.profileDir), series.Mix.Replaced()
 	result.episodes.possible, result.episodes.ruledOut = possibleEpisodes, ruledOut
-	result.accountFor(series.Mix.Requested())
+	result.listUninjected(series.Mix.Requested())
 	result.listUnused(unused)
 	if series.Mix.IgnoresDeletes() {
 		result.skipped = append(result.skipped, "deletes, because the client only inherits that method from an embedded value")

@@ -50,7 +50,10 @@ type tally struct {
 	sightings []sighting
 	races     []Finding       // from the race detector, and so from no seed
 	sometimes map[string]bool // whether each sometimes assertion has held
-	caveats   caveatTally
+	untested  untestedTally
+	// expected are promises of the command that its seeds may not mention. With hunts, those of the sometimes assertions count too.
+	expected  checker.Promises
+	hunts     bool
 	promises  promises.Tally
 	workloads workloadTally
 	code      codecoverage.Tally
@@ -123,17 +126,22 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 	}
 	if crash != nil && crash.Known != "" {
 		violations = append(violations, *crash)
-		countReason(t.Vacuous, "a known finding ended the trial before it was checked")
+		const endedByKnown = "a known finding ended the trial before it was checked"
+		countReason(t.Vacuous, endedByKnown)
 		reason := policy.Of(manifest.Claim).Reason(crash.Known)
-		t.promises.Add(run.Trial.Seed, checker.Promises{{Name: claims.Known(crash.Known), Status: checker.Broken, Detail: reason}})
+		t.promises.Add(run.Trial.Seed, checker.Promises{
+			{Name: claims.Known(crash.Known), Status: checker.Broken, Detail: reason},
+			{Name: claims.TestedEnough, Status: checker.NotChecked, Required: true, Detail: endedByKnown},
+		})
 	} else if crash != nil {
 		violations, unexpected = append(violations, *crash), append(unexpected, crash.Title())
 	} else {
 		s := run.Result.Statistics
 		t.TestTime += cmp.Or(s.SeriesStep*time.Duration(len(s.Series)), run.Manifest.Faults) // A trial may have no operations.
 		t.addCoverage(run.Result)
-		t.caveats.add(run.Result)
-		t.promises.Add(run.Trial.Seed, run.Result.Promises)
+		t.untested.add(run.Result)
+		t.addFacts(run)
+		t.promises.Add(run.Trial.Seed, run.Result.PromisesFor(manifest.Claim))
 		t.workloads.add(manifest.Workload, run.Trial.Seed, run.Result.Promises)
 		t.addAllowed(run.Result, unexpected)
 		t.addElections(run)
@@ -153,6 +161,17 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 		return "", err
 	}
 	return t.addViolations(run, violations, unexpected, !violated)
+}
+
+// addFacts keeps the first notes, and the first doubt about the client.
+func (t *tally) addFacts(run trialloop.Run) {
+	withSeed := func(text string) string { return fmt.Sprintf("with seed %d: %s", run.Trial.Seed, text) }
+	if len(t.notes) == 0 {
+		t.notes = xslices.Map(run.Result.Notes, withSeed)
+	}
+	if t.client == "" && run.Result.Client != "" {
+		t.client = withSeed(run.Result.Client)
+	}
 }
 
 // addUncheckedFaults counts the faults of a run that has no result, and returns them.
@@ -334,10 +353,15 @@ func (t *tally) result() Result {
 	result := t.Result
 	result.Undecided = maps.Clone(t.Undecided)
 	result.unsaved = t.describeUnsaved()
-	result.addPromises(t.promises)
+	totals := slices.Clone(t.promises)
+	totals.Expect(slices.Concat(t.expected, t.workloads.neverTested()))
+	if t.hunts {
+		totals.Expect(t.sometimesPromises())
+	}
+	result.addPromises(totals)
 	result.Elapsed, result.Findings = time.Since(t.began), slices.Concat(t.races, mergeGroups(t.groups))
 	if !t.violated() { // otherwise the hunt may have stopped after any number of seeds
-		result.NotTested = t.workloads.refine(t.caveats.standing())
+		result.NotTested = t.workloads.refine(t.untested.standing())
 	}
 	result.NeverHappened = xslices.Filter(slices.Sorted(maps.Keys(t.sometimes)), func(name string) bool { return !t.sometimes[name] })
 	return result

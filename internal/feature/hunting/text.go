@@ -56,13 +56,16 @@ func (d Description) overview() string {
 	all.add(r.Target, strings.TrimSpace(progressLine(r.Elapsed, r.TestTime, r.Trials, violations)))
 	all.add("faults injected", strings.Join(append([]string{faults}, d.leaders.lines()...), "; "))
 	all = append(all, d.violations...)
-	for _, text := range slices.Concat(d.caveats, d.neverHeld, d.gaps) {
+	for _, text := range slices.Concat(d.untested, d.neverHeld, d.gaps) {
 		all.add("not tested", text)
 	}
 	all = append(all, d.known...)
-	all.add("warning", r.client)
+	all.add("client", r.client)
+	for _, note := range r.notes {
+		all.add("note", note)
+	}
 	for _, w := range d.warnings {
-		all.add("warning", w.text)
+		all.add("note", w.text)
 	}
 	all = append(all, d.coverage...)
 	if code := r.Code; code != nil {

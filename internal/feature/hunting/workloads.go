@@ -22,24 +22,38 @@ func (w workloadTally) add(workload string, seed uint64, trial checker.Promises)
 	w[workload].Add(seed, trial)
 }
 
-// refine adds what no trial of a workload tested to a hunt's caveats, in place of those that name only the promise. That
-// is not needed for a single workload.
-func (w workloadTally) refine(caveats counts.NotTested) counts.NotTested {
+// refine adds what no trial of a workload tested to the hunt's list. That is not needed for a single workload.
+func (w workloadTally) refine(list counts.NotTested) counts.NotTested {
 	if len(w) < 2 {
-		return caveats
+		return list
 	}
-	caveats = slices.DeleteFunc(caveats, func(c counts.Untested) bool { return c.Text == claims.Unchecked })
 	for _, workload := range slices.Sorted(maps.Keys(w)) {
-		totals := xslices.Map(*w[workload], func(total *promises.Total) checker.Promise { return total.Promise })
+		totals := w[workload].Promises()
 		if promises.TestedTooLittle(totals) {
-			caveats = append(caveats, counts.Untested{Text: "no trial of some workloads tested enough", Feature: workload})
+			list = append(list, counts.Untested{Text: "no trial of some workloads tested enough", Feature: workload})
 			continue
 		}
 		for _, p := range totals {
 			if p.Named && p.Status == checker.NotChecked {
-				caveats = append(caveats, counts.Untested{Text: fmt.Sprintf("%q was not checked for some workloads", p.Name), Feature: workload})
+				list = append(list, counts.Untested{Text: fmt.Sprintf("%q was not checked for some workloads", p.Name), Feature: workload})
 			}
 		}
 	}
-	return caveats
+	return list
+}
+
+// neverTested returns a promise for each workload that tested too little in all of several trials. The user has written
+// its operations, and they may never work.
+func (w workloadTally) neverTested() (open checker.Promises) {
+	const enoughTrials = 3 // Fewer may all have drawn faults under which nothing is served.
+	for _, workload := range slices.Sorted(maps.Keys(w)) {
+		total := xslices.Find(*w[workload], func(total *promises.Total) bool { return total.Name == claims.TestedEnough })
+		if len(w) > 1 && total != nil && total.Status == checker.NotChecked && total.Trials >= enoughTrials {
+			open = append(open, checker.Promise{
+				Name: claims.Runs(workload), Status: checker.NotChecked, Required: true,
+				Detail: fmt.Sprintf("No trial of the %s workload tested enough. %s", workload, total.Detail),
+			})
+		}
+	}
+	return open
 }

@@ -157,13 +157,12 @@ func (r request) requires(property func(fault) bool) bool {
 func (m *Mix) ChoosesVictims() bool { return m.faults != nil }
 
 // Requested returns the families that the user or the target listed, if each seed injects only some
-// of them. Skipped are those that cannot be injected, and required those that were named and must reach
-// the system.
-func (m *Mix) Requested() (all, skipped, required []string) {
+// of them. Skipped are those that cannot be injected.
+func (m *Mix) Requested() (all, skipped []string) {
 	if !m.request.mixed {
-		return nil, nil, nil
+		return nil, nil
 	}
-	return m.request.families, m.request.skipped, m.request.required
+	return m.request.families, m.request.skipped
 }
 
 // appliedTo returns a seed's faults with the request's if-supported, and its limit on clock errors. The other limits have

@@ -54,12 +54,12 @@ func TestANemesisRestrictsTheMixAndKeepsTheRest(t *testing.T) {
 func TestUnsupportedFamiliesAreNotDroppedSilently(t *testing.T) {
 	c := raftConfig()
 	c.Trial.World, c.Repeats, c.Fixed.Nemesis = killingWorld{}, false, "all"
-	if _, skipped, _ := New(t.Context(), c).Requested(); !slices.Contains(skipped, "powerloss") || slices.Contains(skipped, "kill") {
+	if _, skipped := New(t.Context(), c).Requested(); !slices.Contains(skipped, "powerloss") || slices.Contains(skipped, "kill") {
 		t.Errorf("all: skipped %q", skipped)
 	}
 	c.Fixed.Nemesis = "kill:if-supported,clock:if-supported"
-	if _, skipped, required := New(t.Context(), c).Requested(); !slices.Equal(skipped, []string{"clock"}) || !slices.Equal(required, []string{"kill"}) {
-		t.Errorf("if-supported: skipped %q, required %q", skipped, required)
+	if _, skipped := New(t.Context(), c).Requested(); !slices.Equal(skipped, []string{"clock"}) {
+		t.Errorf("if-supported: skipped %q", skipped)
 	}
 	c.Fixed.Nemesis = "kill,powerloss" // of which a trial reports that it cannot be injected
 	wantDrawn(t, drawAll(t, c, 20, 1, nil), []string{"--nemesis kill,powerloss "}, []string{"kill:"})

@@ -177,6 +177,7 @@ func (l *Loop) run(ctx context.Context, series *Series, index, seed uint64) erro
 				run.OnlyPOSIX = &strict
 			}
 		}
+		run.Result = series.Mix.Attribute(run.Result)
 		run.Avoided = series.Mix.Avoided(seed)
 	}
 	run.Series, run.Began, run.Took = series, began, time.Since(began)

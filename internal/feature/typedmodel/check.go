@@ -120,7 +120,8 @@ func (w *Workload) check(ctx context.Context, run *history.Run, options checker.
 		result.Notes = append(result.Notes, "The model accepted no update. Check that Input and Run return the types that it expects.")
 	}
 	if r.dropped > 0 {
-		result.Notes = append(result.Notes, "The model's Partition left out "+plural.Count(r.dropped, "acknowledged operation")+", which went unchecked.")
+		result.Gaps = append(result.Gaps, "The model's Partition left out "+plural.Count(r.dropped, "acknowledged operation")+", which went unchecked.")
+		withholdPass(&result, claims.Consistent, strings.Join(result.Gaps, " "))
 	}
 	for i := range result.Violations {
 		r.label(&result.Violations[i])

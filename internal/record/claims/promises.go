@@ -8,7 +8,6 @@ const (
 	Consistent   = "operations show only allowed anomalies"
 	Kept         = "acknowledged updates are kept"
 	Replicated   = "every replica gets every update"
-	Repaired     = "replicas catch up without being read"
 	Durable      = "the data survives a restart of all nodes"
 	Serves       = "every node serves after the faults"
 	Healthy      = "no node crashes or breaks an invariant"
@@ -24,8 +23,17 @@ const FailsOver = "the majority serves while a minority is away"
 // Answers is the name of the promise of history.OnEveryNode.
 const Answers = "every running node answers"
 
-// TrueAnswers is the name of the client's promise. It is listed only if a run contradicts it.
-const TrueAnswers = "only running nodes answer"
+// Planned is the name of the promise of a workload that has its own phases or kinds of operations.
+const Planned = "the workload issues all that it declares"
+
+// Happens returns the name of the promise that a fault which the user has named is injected.
+func Happens(fault string) string { return "the fault " + fault + " happens" }
+
+// Runs returns the name of a hunt's promise that some trial of a workload tests enough.
+func Runs(workload string) string { return "the " + workload + " workload is tested" }
+
+// Sometimes returns the name of a hunt's promise that an assertion of that kind holds in some trial.
+func Sometimes(assertion string) string { return "sometimes: " + assertion }
 
 // Known returns the name of the promise for the key of a known finding. That is never required. It is broken if the
 // finding occurred, and held if the run had the events that the finding needs.
@@ -38,12 +46,3 @@ func IsKnown(name string) bool { return strings.HasPrefix(name, knownPrefix) }
 
 // KnownKey is the inverse of [Known].
 func KnownKey(name string) string { return strings.TrimPrefix(name, knownPrefix) }
-
-// StartsAtOnce is the name of a promise that is never required, and is listed only if a run breaks it.
-const StartsAtOnce = "the cluster starts without restarts"
-
-// ForwardsStops is the name of another such promise.
-const ForwardsStops = "the stop signal reaches the server"
-
-// Unchecked is the text of the caveat for a named promise that was not checked.
-const Unchecked = "some promises were not checked"

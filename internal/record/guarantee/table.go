@@ -283,3 +283,11 @@ func Check[F any](ctx context.Context, checks Checks[F], g Guarantee) F {
 	i := slices.IndexFunc(rows, func(r row[F]) bool { return r.Name == g.Name })
 	return rows[i].check(checks, ctx, g)
 }
+
+// LongestOutlasted returns the longest bound that a trial waits for in order to test it.
+func LongestOutlasted(virtual bool) time.Duration {
+	if virtual {
+		return time.Hour
+	}
+	return time.Minute
+}

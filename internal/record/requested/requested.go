@@ -51,6 +51,17 @@ type Family struct {
 	Named bool `json:"named,omitempty"`
 	// IfSupported means that the trial may pass in a world that cannot inject it.
 	IfSupported bool `json:"if_supported,omitempty"`
+	// Variants are the family's words that the user gave a shape or a trigger. Only [Faults.Families] sets them.
+	Variants []Variant `json:"variants,omitempty"`
+}
+
+// A Variant is a word that selects only some faults of its family.
+type Variant struct {
+	Word string `json:"word"`
+	// These are the parts of the word.
+	Shape   string `json:"shape,omitempty"`
+	Pattern string `json:"pattern,omitempty"`
+	Site    string `json:"site,omitempty"`
 }
 
 // Families returns each family of the words once.
@@ -58,8 +69,13 @@ func (f Faults) Families() (families []Family) {
 	for _, word := range f.Words {
 		i := slices.IndexFunc(families, func(known Family) bool { return known.Name == word.Name })
 		if i < 0 {
+			i = len(families)
 			families = append(families, word.Family)
-			continue
+		}
+		parts := word.Parts
+		if word.Named && !word.IfSupported && parts.Shape+parts.Trigger.Pattern+parts.Trigger.Site != "" {
+			variant := Variant{Word: word.Text, Shape: parts.Shape, Pattern: parts.Trigger.Pattern, Site: parts.Trigger.Site}
+			families[i].Variants = append(families[i].Variants, variant)
 		}
 		families[i].Named = families[i].Named || word.Named
 		families[i].IfSupported = families[i].IfSupported && word.IfSupported

@@ -15,7 +15,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
@@ -196,12 +195,12 @@ var decidingCases = xslices.FlatMap(family.All, func(row *family.Row) []caseKey 
 func (s System) untested(runs []view.Cleaned) []string {
 	lines := slices.Concat(s.missing, s.missingClockCase(runs))
 	promises := xslices.FlatMap(runs, func(e view.Cleaned) []checker.Promise { return e.Result.Promises })
-	caveats := counts.NotTested(xslices.FlatMap(runs, func(e view.Cleaned) []counts.Untested { return e.Result.NotTested }))
-	caveats = slices.DeleteFunc(caveats, func(c counts.Untested) bool { // promises get lines of their own
+	leftOut := counts.NotTested(xslices.FlatMap(runs, func(e view.Cleaned) []counts.Untested { return e.Result.NotTested }))
+	leftOut = slices.DeleteFunc(leftOut, func(c counts.Untested) bool { // promises get lines of their own
 		return slices.ContainsFunc(promises, func(p checker.Promise) bool { return p.Name == c.Feature })
 	})
-	if len(caveats) > 0 {
-		lines = append(lines, caveats.String())
+	if len(leftOut) > 0 {
+		lines = append(lines, leftOut.String())
 	}
 	lines = append(lines, s.clientDoubt...)
 	done := xslices.Set(xslices.Filter(promises, func(p checker.Promise) bool { return p.Status != checker.NotChecked }),
@@ -217,9 +216,8 @@ func (s System) untested(runs []view.Cleaned) []string {
 
 // clientDoubt has a line if the client may not have reached every node.
 func clientDoubt(runs []view.Cleaned) []string {
-	promises := xslices.FlatMap(runs, func(e view.Cleaned) []checker.Promise { return e.Result.Promises })
-	if client := xslices.Find(promises, func(p checker.Promise) bool { return p.Name == claims.TrueAnswers }); client.Detail != "" {
-		return []string{"possibly some nodes, because " + strings.TrimSuffix(client.Detail, ".")}
+	if client := xslices.Find(runs, func(e view.Cleaned) bool { return e.Result.Client != "" }).Result.Client; client != "" {
+		return []string{"possibly some nodes, because " + strings.TrimSuffix(client, ".")}
 	}
 	return nil
 }

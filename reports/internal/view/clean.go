@@ -105,7 +105,7 @@ func (t Explained) neighbours() (nearest []history.Operation, total int) {
 var limits = map[string]int{
 	"Run.Dir": 1000, "Manifest.Options": 60, "Manifest.Nemesis": 80,
 	"Software.Image": 200, "Software.Program": 200, "Software.Requested": 200, "Software.Version": 200, "Software.Digest": 80,
-	"Result.Reason": 900, "Result.Vacuous": 450, "Result.Torn": 300, "Result.Notes": 350,
+	"Result.Reason": 900, "Result.Vacuous": 450, "Result.Torn": 300, "Result.Notes": 350, "Result.Client": 350,
 	"Coverage.Detail": 200, "Coverage.Advice": 200, "Untested.Text": 200, "Promise.Name": 60, "Promise.Detail": 350,
 	"Violation.Sentence": 1000, "Operation.Error": 120, "Decision.Why": 120,
 	"Statistics.Troubles": 200, "Statistics.Skipped": 300, "ErrorClass.Example": 300, "ErrorClass.Kind": 20, "ErrorClass.Node": 20,

@@ -379,6 +379,9 @@ func Notes(e Cleaned) []string {
 	if e.Result.KeysUnknown > 0 {
 		notes = append(notes, fmt.Sprintf("%s of %s could not be checked completely.", Count(e.Result.KeysUnknown), Counted(e.Result.Keys, "key")))
 	}
+	if e.Result.Client != "" {
+		notes = append(notes, notePrefix+e.Result.Client)
+	}
 	if len(e.Result.NotTested) > 0 {
 		notes = append(notes, "Not tested: "+e.Result.NotTested.String()+".")
 	}

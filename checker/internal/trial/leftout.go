@@ -11,9 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
-// NotTested returns what the trial was asked to test and did not. Every line that states a verdict
-// includes them.
-func NotTested(run *history.Run, s statistics.Statistics, firstLoss time.Duration) counts.NotTested {
+// LeftOut returns what the trial did not test of its faults, its data and its client.
+func LeftOut(run *history.Run, s statistics.Statistics, firstLoss time.Duration) counts.NotTested {
 	return slices.Concat(
 		uninjectedFamilies(run), unreachableFamilies(run, firstLoss), untestedFailovers(run, s), notReadBack(run), unreadReplicas(run),
 		worldLimits(run), unusedOperations(run),
@@ -46,21 +45,21 @@ func uninjectedFamilies(run *history.Run) counts.NotTested {
 		}
 	}
 	skipped := xslices.Filter(attempted, func(family string) bool { return !injected[family] })
-	caveats := counts.NotTested(xslices.Map(skipped, counts.Skipped))
+	untested := counts.NotTested(xslices.Map(skipped, counts.Skipped))
 	if allEpisodesPlayed(run) { // They cut links only if they need to.
-		return caveats
+		return untested
 	}
 	requested := requestedFamilies(run.Manifest)
 	for _, family := range history.Families {
 		if _, found := requested[family.Name]; found && !stopped && !injected[family.Name] && !slices.Contains(attempted, family.Name) {
-			caveats = append(caveats, counts.Untested{Text: "the run ended before some fault families were due", Family: family.Name})
+			untested = append(untested, counts.Untested{Text: "the run ended before some fault families were due", Family: family.Name})
 		}
 	}
-	return caveats
+	return untested
 }
 
 // unreachableFamilies names the families whose faults were injected, but could not have an effect.
-func unreachableFamilies(run *history.Run, firstLoss time.Duration) (caveats counts.NotTested) {
+func unreachableFamilies(run *history.Run, firstLoss time.Duration) (untested counts.NotTested) {
 	return xslices.FilterMap(coverFamilies(run, firstLoss), func(family *familyCoverage) (counts.Untested, bool) {
 		return counts.Unreached(family.Name), family.Faults > 0 && family.Reach == counts.Unreachable
 	})

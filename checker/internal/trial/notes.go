@@ -3,28 +3,36 @@ package trial
 import (
 	"cmp"
 	"fmt"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"maps"
 	"slices"
+
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/internal/record/opclass"
 
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
-// neverCame warns of phases of the workload's plan, and of kinds of operations that it
-// declares, that the load did not come to.
-func neverCame(run *history.Run, s statistics.Statistics) (all []string) {
+// NeverBegun returns a sentence for each phase of the workload's plan, and each kind of operation that it declares, that
+// the load did not come to. Has reports whether the trial had any such to come to.
+func NeverBegun(run *history.Run, s statistics.Statistics) (missing []string, has bool) {
+	if !run.IsTrial() || EffortOf(run.Manifest) != nil {
+		return nil, false
+	}
 	for _, e := range eventsOf(run, history.Unbegun) {
-		all = append(all, fmt.Sprintf("The load ended before %s of the workload's plan began; shorten the earlier phases or run a longer trial.", e.Reason))
+		missing = append(missing, fmt.Sprintf("The load ended before %s of the workload's plan began; shorten the earlier phases or run a longer trial.", e.Reason))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(run.Manifest.Kinds)) {
-		if s.Kinds[kind].Operations == 0 && run.Manifest.Kinds[kind] != kvop.Kinds[kind] { // the kv checker lists its own
-			all = append(all, fmt.Sprintf("The workload declares %q operations, but none was invoked.", kind))
+		if run.Manifest.Kinds[kind] == kvop.Kinds[kind] { // the kv checker lists its own
+			continue
+		}
+		has = true
+		if s.Kinds[kind].Operations == 0 {
+			missing = append(missing, fmt.Sprintf("The workload declares %q operations, but none was invoked.", kind))
 		}
 	}
-	return all
+	return missing, has || len(missing) > 0
 }
 
 // fewAnswers warns if hardly anything was answered during the faults: what is not
