@@ -151,10 +151,13 @@ func (c check) attribute(found *findings) {
 	found.Violations = foremost(found.Violations)
 	for i, v := range found.Violations {
 		found.Violations[i].Sentence += trial.NameRule(run, v.At()) + trial.FinalNote(run, v, advice)
+		if !c.claim.AllowsViolation(v) {
+			found.Violations[i].Sentence += trial.Advice(run, v)
+		}
 	}
 	for _, g := range found.Guarantees {
 		if g.Violation != nil {
-			g.Violation.Sentence += trial.FinalNote(run, *g.Violation, advice)
+			g.Violation.Sentence += trial.FinalNote(run, *g.Violation, advice) + trial.Advice(run, *g.Violation)
 		}
 	}
 }

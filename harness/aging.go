@@ -37,6 +37,8 @@ func (t *trialPlan) validateAge() error {
 		return fmt.Errorf("trial: invalid age %d (want at most %d writes of this size)", t.Age, most)
 	case (t.Age > 0 || t.args.Aging.Ages) && len(t.Target.Roles) > 0:
 		return errors.New("trial: a cluster with roles cannot be aged")
+	case t.Age > 0 && !t.policy.SurvivesRestart():
+		return errors.New("trial: a cluster cannot be aged if its data survives nothing")
 	case t.Age > 0 && t.args.Aging.Disks == "":
 		return errors.New("trial: a cluster is aged in a process of its own, so an age needs the command run or hunt, or package hunt")
 	}

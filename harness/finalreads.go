@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -21,7 +22,15 @@ func (t *trialPlan) restartsAtEnd() bool {
 	killsAll := ok && schedule.KillsAll(t.Nodes)
 	isDue := killsAll || t.Age > 0 || t.replay.restarts
 	keepsData := !t.limits().AllowsLoss() || t.policy.LimitsLoss()
-	return isDue && keepsData && t.args.Inspection.KeepsRestart()
+	return isDue && keepsData && t.policy.SurvivesRestart() && t.args.Inspection.KeepsRestart()
+}
+
+// finalPowerLoss returns the mode in which the nodes lose power at that restart, or "" if they are only killed.
+func (t *trialPlan) finalPowerLoss(ctx context.Context) cluster.Harm {
+	if !t.harmsDisks(ctx) {
+		return ""
+	}
+	return cmp.Or(t.replay.powerLoss, t.requestedFaults().FinalPowerLoss)
 }
 
 // finalReads issues the workers' final operations, and reads the data back after a restart.

@@ -58,7 +58,7 @@ func (t *trialPlan) manifest() history.Manifest {
 		Derived:      history.Derived{Timeout: t.automatic.timeout, Rate: t.automatic.rate},
 
 		Nemesis:         t.nemesisName(),
-		RequestedFaults: t.requestedFaults(),
+		RequestedFaults: t.requestedFaults().Families(),
 
 		Command:         t.Command,
 		Test:            call.Name,

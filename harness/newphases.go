@@ -68,7 +68,7 @@ func (r *run) newFinalPhase(trial context.Context, w *workers, leaders *leaderWa
 	t := r.trial
 	readBack := readback.Check{
 		Recovery: r.recovery, Cluster: r.gated, Topology: t.layout.Topology, Meter: r.meter, Supervisor: r.watch.supervisor,
-		Dir: r.files, LogFiles: t.Target.LogFiles, Attached: t.isShared(),
+		Attached: t.isShared(), PowerLoss: t.finalPowerLoss(trial),
 		MayRestart: func(ctx context.Context) bool {
 			return !r.watch.sawCrash() && t.World.Supports(ctx, cluster.KillFault) == nil && !r.replicas.seemToHang(trial)
 		},

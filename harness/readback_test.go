@@ -80,6 +80,7 @@ func expectOutcome(t *testing.T, recorded *history.Run, result checker.Result, w
 }
 
 func TestFinalReadsAreRepeatedAfterARestart(t *testing.T) {
+	all := func(string) bool { return true }
 	oldest := func(key string) bool { return strings.HasPrefix(key, "k0.") }
 	for name, c := range map[string]struct {
 		lost      func(string) bool
@@ -92,7 +93,8 @@ func TestFinalReadsAreRepeatedAfterARestart(t *testing.T) {
 		"durable":         {want: checker.AsClaimed},
 		"loses old keys":  {lost: oldest, want: checker.NotAsClaimed, says: "All nodes had been killed and restarted"},
 		"a node hangs":    {hangs: true, want: checker.NotAsClaimed, says: "still not serving: n2"},
-		"in memory":       {lost: func(string) bool { return true }, want: checker.AsClaimed, says: "not checked after a restart, because the system seems"},
+		"loses all":       {lost: all, want: checker.NotAsClaimed, says: `add Claim: history.Claim{Survives: "nothing"}`},
+		"in memory":       {lost: all, change: func(t *harness.Trial) { t.Target.Claim.Survives = history.SurvivesNothing }, want: checker.AsClaimed, untouched: true},
 		"loss is allowed": {lost: oldest, change: func(t *harness.Trial) { t.Target.Claim.Allow = []string{"lost commit"} }, want: checker.AsClaimed, untouched: true},
 		"no kills":        {lost: oldest, change: func(t *harness.Trial) { t.Nemesis = nemesis.None() }, want: checker.AsClaimed, untouched: true},
 	} {
@@ -165,7 +167,7 @@ func TestAgedDataIsRead(t *testing.T) {
 		"kept":              {want: checker.AsClaimed},
 		"one node lacks it": {hidden: func(node cluster.Node, key string) bool { return node == "n2" && early(key) }, want: checker.NotAsClaimed, says: "n2 returned nothing for old.s2."},
 		"a restart loses":   {lost: early, want: checker.NotAsClaimed, says: "lost commit: Data that was stored while the cluster was aged is gone"},
-		"in memory":         {hidden: func(_ cluster.Node, key string) bool { return strings.HasPrefix(key, "old.") }, want: checker.AsClaimed, says: "the aged data was not checked"},
+		"all is gone":       {hidden: func(_ cluster.Node, key string) bool { return strings.HasPrefix(key, "old.") }, want: checker.NotAsClaimed, says: `Survives: "nothing"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

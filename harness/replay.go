@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/execution/settings"
@@ -166,7 +168,9 @@ func (t Trial) replayEvents(path string, reissue bool) (Trial, error) {
 	} else if slices.ContainsFunc(events, func(e history.Event) bool { return e.Type == history.Inject }) {
 		return t, fmt.Errorf("replay: %s contains faults, but the trial's Nemesis cannot replay them; use nemesis.Schedule{}, or nemesis.With for custom faults", filepath.Dir(path))
 	}
-	t.replay.restarts = slices.ContainsFunc(events, func(e history.Event) bool { return e.Type == history.Restart })
+	restart := xslices.Find(events, func(e history.Event) bool { return e.Type == history.Restart })
+	t.replay.restarts = restart.Type != ""
+	t.replay.powerLoss = cluster.Harm(restart.Mode)
 	if len(events) > 0 {
 		t.ReplayOf = path
 	}

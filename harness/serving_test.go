@@ -3,11 +3,8 @@ package harness_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
-	"os"
-	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -84,7 +81,6 @@ func TestANodeThatServesOnlyReadsOrUpdates(t *testing.T) {
 type probedWorld struct {
 	restartWorld
 	closed cluster.Node // refuses connections
-	file   string       // in which every node has the store's contents
 }
 
 func (w *probedWorld) Build(_ context.Context, spec cluster.Spec) (cluster.Cluster, error) {
@@ -98,13 +94,6 @@ func (w *probedWorld) Dial(_ context.Context, address string) (net.Conn, error) 
 	}
 	conn, _ := net.Pipe()
 	return conn, nil
-}
-
-func (w *probedWorld) Collect(_ context.Context, _ cluster.Node, dir string, _ ...string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil || w.file == "" {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dir, w.file), fmt.Append(nil, w.store.values), 0o600)
 }
 
 func TestAClosedPortIsFoundWhateverTheErrorSays(t *testing.T) {
@@ -125,19 +114,6 @@ func TestAClosedPortIsFoundWhateverTheErrorSays(t *testing.T) {
 				expectOutcome(t, recorded, result, want, "n2")
 			})
 		}
-	}
-}
-
-func TestLosingEverythingThatWasOnDisk(t *testing.T) {
-	for file, want := range map[string]checker.Conformance{"state": checker.NotAsClaimed, "access.log": checker.AsClaimed} {
-		synctest.Test(t, func(t *testing.T) {
-			w := &probedWorld{restartWorld: restartWorld{store: &store{}, lost: func(string) bool { return true }}, file: file}
-			recorded, result := run(t, w.store, func(trial *harness.Trial) {
-				brief(trial)
-				trial.World, trial.Nemesis = w, killsAll{}
-			})
-			expectOutcome(t, recorded, result, want, "restart")
-		})
 	}
 }
 

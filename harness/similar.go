@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
@@ -23,10 +24,11 @@ import (
 
 // A replaySource is what a trial knows about the run that it replays.
 type replaySource struct {
-	dir      string
-	nemesis  Nemesis // the trial's, from before it became a replay
-	anomaly  string  // that the run has shown, if Rerun repeats it
-	restarts bool    // whether the replayed events include a history.Restart
+	dir       string
+	nemesis   Nemesis      // the trial's, from before it became a replay
+	anomaly   string       // that the run has shown, if Rerun repeats it
+	restarts  bool         // whether the replayed events include a history.Restart
+	powerLoss cluster.Harm // the mode of that event
 }
 
 // vary returns the exact replay of a run, its replay with another seed, or a trial that draws its faults again.

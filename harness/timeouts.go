@@ -85,19 +85,30 @@ func (t *resolver) applyDefaults() error {
 
 // faultsForClaim returns the nemesis and the length of the faults phase, adapted to the target's claim.
 func (t *trialPlan) faultsForClaim() (Nemesis, time.Duration) {
-	adaptable, ok := t.Nemesis.(interface {
+	faults := t.fittedFaults()
+	adaptable, ok := faults.(interface {
 		ForClaim(history.Claim) (Nemesis, time.Duration)
 	})
 	if ok && t.Workload != nil {
 		adapted, extra := adaptable.ForClaim(t.Target.Claim.For(t.Workload.Name()))
-		if reflect.TypeOf(adapted) == reflect.TypeOf(t.Nemesis) { // a custom nemesis may only embed the method
+		if reflect.TypeOf(adapted) == reflect.TypeOf(faults) { // a custom nemesis may only embed the method
 			if !t.affordsFaults(DefaultDuration + extra) {
 				extra = 0
 			}
 			return adapted, cmp.Or(t.Duration, DefaultDuration+extra)
 		}
 	}
-	return t.Nemesis, cmp.Or(t.Duration, DefaultDuration)
+	return faults, cmp.Or(t.Duration, DefaultDuration)
+}
+
+// fittedFaults returns the nemesis with the faults that Rashomon chooses for the world and the claim.
+func (t *trialPlan) fittedFaults() Nemesis {
+	if schedule, ok := t.Nemesis.(interface{ Fit(Target, bool) Nemesis }); ok {
+		if fitted := schedule.Fit(t.Target, t.isVirtual()); reflect.TypeOf(fitted) == reflect.TypeOf(t.Nemesis) {
+			return fitted
+		}
+	}
+	return t.Nemesis
 }
 
 // limits returns the limits of the trial's waits, as they are before the warm-up.

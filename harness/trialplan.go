@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/requested"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
@@ -65,13 +66,13 @@ func (t *trialPlan) nemesisName() string {
 	return t.Nemesis.Name()
 }
 
-// requestedFaults returns the families that the nemesis was asked for, or nil if it is no schedule.
-func (t *trialPlan) requestedFaults() []requested.Family {
+// requestedFaults returns what the nemesis was asked for. It is empty if that is no schedule.
+func (t *trialPlan) requestedFaults() requested.Faults {
 	schedule, ok := t.Nemesis.(interface{ Requested() requested.Faults })
 	if !ok || schedule.Requested().Name != t.Nemesis.Name() {
-		return nil
+		return requested.Faults{}
 	}
-	return schedule.Requested().Families()
+	return schedule.Requested()
 }
 
 func (t *trialPlan) needs() []cluster.Fault {
@@ -79,6 +80,9 @@ func (t *trialPlan) needs() []cluster.Fault {
 		return nil
 	}
 	needs := append(slices.Clip(t.Nemesis.Needs()), t.prepared...)
+	if t.replay.powerLoss != "" {
+		needs = append(needs, family.PowerLoss.Needs...)
+	}
 	if len(t.layout.Dependencies) > 0 && slices.Contains(needs, cluster.KillFault) {
 		return append(slices.Clip(needs), cluster.StopFault) // which takes its place there
 	}

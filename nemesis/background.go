@@ -40,9 +40,13 @@ func (s Schedule) planShared(nodes []cluster.Node, roles *roleLayout, duration t
 	}
 	decks, impossible := background.decks(nodes, roles)
 	if len(decks) > 0 {
-		beside := planBackground(decks, faults, nodes, duration, rng)
+		accompanied := faults
+		if background.picks[0].byDefault {
+			accompanied = laterHalf(faults, duration)
+		}
+		beside := planBackground(decks, accompanied, nodes, duration, rng)
 		if roles == nil {
-			s.hideAbsences(faults, beside, rng)
+			s.hideAbsences(accompanied, beside, rng)
 		}
 		faults = inOrder(slices.Concat(faults, beside))
 	}

@@ -23,7 +23,7 @@ var clock = implement(family.Clock, Family{
 	Shapes: Roles(),
 	Modes: []Mode{
 		{Name: jumpMode, Doc: "move a clock forward or back by 0.5 s to 10 years, usually by seconds", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Offset: jump(rng)}) }},
-		{Name: "drift", Doc: "make a clock run 1 to 20% fast or slow", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Drift: drift(rng)}) }},
+		{Name: driftMode, Doc: "make a clock run 1 to 20% fast or slow", Draw: func(rng *rand.Rand) Effect { return wrong(cluster.Clock{Drift: drift(rng)}) }},
 		{Name: "strobe", Doc: "toggle a clock between the right and a wrong time every 10 to 500 ms", Draw: func(rng *rand.Rand) Effect {
 			return wrong(cluster.Clock{
 				Offset: sign(rng, logDuration(rng, 100*time.Millisecond, 10*time.Second)),
@@ -34,7 +34,10 @@ var clock = implement(family.Clock, Family{
 	},
 })
 
-const jumpMode = "jump"
+const (
+	jumpMode  = "jump"
+	driftMode = "drift"
+)
 
 // validateOffset rejects offset= where it would have no effect.
 func (p pick) validateOffset() error {

@@ -112,6 +112,7 @@ type pick struct {
 	modes  []Mode // to draw from
 	whole  bool   // the word names no shape
 
+	byDefault bool // only the word "default" stands for it
 	ofEpisode bool // an episode injects its faults, and the plan has none
 }
 

@@ -9,18 +9,12 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
-// limits are what the user has ruled out.
-type limits struct {
-	faulttext.Limits
-	// only means that the user has named no faults, so the schedule has the default ones.
-	only bool
-}
-
 // applyLimits adds the default faults if none was named, and leaves out the families that are ruled out. It returns an
-// error if the user has named one of those, other than by "all".
-func (s *Schedule) applyLimits(known []*Family, all bool) error {
+// error if the user has named one of those, other than by "all" or "default".
+func (s *Schedule) applyLimits(all bool) error {
 	for _, p := range s.picks {
-		if slices.Contains(s.limits.Without, p.family.Name) && (!all || p.word != p.family.Name) {
+		ofAll := all && p.word == p.family.Name
+		if slices.Contains(s.limits.Without, p.family.Name) && !ofAll && !p.byDefault {
 			return fmt.Errorf("%q cannot be combined with %s", p.word, faulttext.Without(p.family.Name))
 		} else if s.limits.MaxSkew > 0 && p.Offset.Abs() > s.limits.MaxSkew {
 			return fmt.Errorf("%q exceeds %s", p.word, faulttext.MaxSkew(s.limits.MaxSkew))
@@ -29,11 +23,8 @@ func (s *Schedule) applyLimits(known []*Family, all bool) error {
 	if len(s.limits.Words()) == 0 {
 		return nil
 	}
-	s.limits.only = len(s.picks) == 0
-	for _, f := range known {
-		if s.limits.only && f.row().Default {
-			s.add(everything(f))
-		}
+	if len(s.picks) == 0 {
+		s.addDefaults()
 	}
 	s.picks = slices.DeleteFunc(s.picks, func(p pick) bool { return slices.Contains(s.limits.Without, p.family.Name) })
 	if len(s.picks) == 0 {

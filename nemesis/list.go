@@ -49,6 +49,7 @@ func List(own ...Family) []Entry {
 		Entry{"latency:stall:quiet=300ms", "stall or cut only a connection that is new, or has sent nothing for this long"},
 		Entry{"latency:stall:for=5s:failover=200ms", "heal a stall up to 200 ms after the next change of leader, if that comes first"},
 		Entry{"clock:if-supported", "go on without the fault, and say so, where the world cannot inject it; works with other faults too"},
+		Entry{"default", "partition, kill, pause and clock, and powerloss in simulation, as far as the data must survive them"},
 		Entry{"all", "every fault that the world supports, except " + plural.And(byName)},
 		Entry{"overlap", "let a fault start before the previous one is healed, as in all,overlap"},
 		Entry{"liveness", "finally heal only a majority of the nodes and require it to serve, as in partition,kill,liveness"},

@@ -87,8 +87,11 @@ type Schedule struct {
 	picks    []pick
 	episodes []episodePick // in their order
 	cases    cases.Timing
-	limits   limits
+	limits   faulttext.Limits
+	defaults bool // whether it has the word "default"
 	asks     bool // whether reads may be sent to a paused leader; see WithCues
+
+	defaultSkew time.Duration // set by Fit
 
 	// These are set by ForClaim.
 	lossBound        time.Duration
@@ -185,6 +188,10 @@ func Combine(schedules ...Schedule) Schedule {
 		all.cases = cmp.Or(all.cases, s.cases)
 		all.limits.MaxSkew = cmp.Or(all.limits.MaxSkew, s.limits.MaxSkew)
 		all.Liveness = all.Liveness || s.Liveness
+		if s.defaults {
+			all.defaults = true
+			all.limits.Without = append(all.limits.Without, s.limits.Without...)
+		}
 		for _, p := range s.ownWords() {
 			all.add(p)
 		}
@@ -192,13 +199,20 @@ func Combine(schedules ...Schedule) Schedule {
 			all.appendEpisode(e)
 		}
 	}
+	all.limits.Without = slices.DeleteFunc(all.limits.Without, func(name string) bool {
+		return slices.ContainsFunc(all.picks, func(p pick) bool { return p.family.Name == name })
+	})
 	return all
 }
 
 // add leaves the picks of s alone, which other schedules may share.
 func (s *Schedule) add(p pick) {
-	if !slices.ContainsFunc(s.picks, func(q pick) bool { return q.word == p.word && !q.ofEpisode }) {
+	switch i := slices.IndexFunc(s.picks, func(q pick) bool { return q.word == p.word && !q.ofEpisode }); {
+	case i < 0:
 		s.picks = append(slices.Clip(s.picks), p)
+	case s.picks[i].byDefault:
+		s.picks = slices.Clone(s.picks)
+		s.picks[i] = p
 	}
 }
 
@@ -221,10 +235,10 @@ func (s Schedule) Name() string {
 		return faulttext.None
 	}
 	words := xslices.Map(s.episodes, episodePick.String)
-	words = append(words, xslices.Map(s.ownWords(), func(p pick) string { return p.word })...)
-	if s.limits.only {
-		words = nil
+	if s.defaults {
+		words = append(words, faulttext.Default)
 	}
+	words = append(words, xslices.FilterMap(s.ownWords(), func(p pick) (string, bool) { return p.word, !p.byDefault })...)
 	words = append(words, s.limits.Words()...)
 	if s.Overlap {
 		words = append(words, faulttext.Overlap)
@@ -281,8 +295,12 @@ func (s Schedule) planFor(stage harness.Stage, layout *roleLayout) ([]fault, []h
 
 // limitClocks applies the user's and the claim's limit on clock errors to the faults of a phase.
 func (s Schedule) limitClocks(faults []fault, phase time.Duration) {
-	if s.limits.MaxSkew > 0 || s.lateEffects {
-		limitSkew(faults, cmp.Or(s.limits.MaxSkew, skewOfLateEffects), phase)
+	limit := cmp.Or(s.limits.MaxSkew, s.defaultSkew)
+	if s.lateEffects {
+		limit = cmp.Or(limit, skewOfLateEffects)
+	}
+	if limit > 0 {
+		limitSkew(faults, limit, phase)
 	}
 }
 

@@ -46,6 +46,8 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 			s.Overlap = true
 		case faulttext.Liveness:
 			s.Liveness = true
+		case faulttext.Default:
+			s.addDefaults()
 		case faulttext.All:
 			for _, f := range known {
 				if !f.ByName {
@@ -58,7 +60,7 @@ func Parse(text string, interval time.Duration, own ...Family) (harness.Nemesis,
 			}
 		}
 	}
-	if err := s.applyLimits(known, slices.Contains(words, faulttext.All)); err != nil {
+	if err := s.applyLimits(slices.Contains(words, faulttext.All)); err != nil {
 		return nil, err
 	}
 	if s.Overlap && len(s.picks) == 0 {

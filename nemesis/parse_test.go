@@ -49,8 +49,8 @@ func TestParse(t *testing.T) {
 
 func TestParseErrors(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                      `unknown fault ""; use a comma-separated list of: none, all, overlap, liveness, partition, partition:SHAPE, kill,`,
-		"parttion":              `unknown fault "parttion"; use a comma-separated list of: none, all`,
+		"":                      `unknown fault ""; use a comma-separated list of: none, default, all, overlap, liveness, partition, partition:SHAPE, kill,`,
+		"parttion":              `unknown fault "parttion"; use a comma-separated list of: none, default, all`,
 		"kill,":                 `unknown fault ""`,
 		"kill:boss":             `"kill:boss": unknown kill variant; choose from: one, leader, follower, minority`,
 		"partition:":            `"partition:": unknown partition variant; choose from: leader, `,
@@ -103,6 +103,8 @@ func TestListRoundTrip(t *testing.T) {
 		switch entry.Word {
 		case "all", "overlap", "liveness":
 			continue
+		case "no-clock", "max-skew=2s":
+			entry.Word = "default," + entry.Word
 		}
 		if got := parse(t, entry.Word, 0).Name(); got != entry.Word {
 			t.Errorf("%q became %q", entry.Word, got)

@@ -16,7 +16,7 @@ var powerLoss = implement(family.PowerLoss, Family{
 	Modes: []Mode{
 		{Name: string(cluster.Unsynced), Doc: "cut the power and lose all unsynced writes"},
 		{Name: string(cluster.Torn), Doc: "cut the power and keep random 512-byte sectors of the unsynced writes"},
-		{Name: string(cluster.POSIX), Doc: "cut the power and also lose names whose own directory was not synced (only if named)", byName: true},
+		{Name: string(cluster.POSIX), Doc: "cut the power and also lose names whose own directory was not synced (only if named, and among the default faults)", byName: true},
 	},
 	Inject: func(ctx context.Context, hit Hit) (note string, err error) {
 		if err := cutPower(ctx, hit); err != nil {

@@ -18,15 +18,16 @@ func (s Schedule) Requested() requested.Faults {
 	r.Limits = s.limits.Words()
 	r.Without = s.limits.Without
 	r.MaxSkew = s.limits.MaxSkew
-	r.OnlyLimits = s.limits.only
+	r.OnlyDefaults = s.defaults && !slices.ContainsFunc(s.picks, func(p pick) bool { return !p.byDefault })
+	r.FinalPowerLoss = s.finalPowerLoss()
 	r.All = !slices.ContainsFunc(builtin, func(f *Family) bool { return !f.ByName && !has(f) && !slices.Contains(r.Without, f.Name) })
 	for _, p := range s.picks {
 		name, o := p.family.Name, p.options
-		onlyByName := p.family.row().ByName
+		ofAll := r.All && p.word == name && !p.family.row().ByName
 		r.Words = append(r.Words, requested.Word{
 			Text:   p.word,
 			Parts:  p.parts,
-			Family: requested.Family{Name: name, Named: !r.All || p.word != name || onlyByName, IfSupported: p.optional},
+			Family: requested.Family{Name: name, Named: !ofAll && !p.byDefault, IfSupported: p.optional},
 			Whole:  p.parts == faulttext.Fault{Family: name, IfSupported: p.optional},
 		})
 		r.Timed = r.Timed || p.moment != noMoment || cmp.Or(o.Length, o.Every, o.After, o.Delay) != 0

@@ -83,6 +83,10 @@ func (s System) claim() (history.Claim, error) {
 	if err = cmp.Or(err, invalid); err != nil {
 		return history.Claim{}, err
 	}
-	claim := history.Claim{Guarantees: s.Guarantees, Allow: allow, Forbid: forbid, Available: history.Availability(s.Available), Known: s.Known, Workloads: s.Claims}
+	claim := history.Claim{
+		Guarantees: s.Guarantees, Allow: allow, Forbid: forbid, Known: s.Known, Workloads: s.Claims,
+		Available: history.Availability(s.Available),
+		Survives:  history.Survival(s.Survives),
+	}
 	return policy.Respell(claim, nil), claims.Validate(claim)
 }

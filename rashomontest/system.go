@@ -113,6 +113,9 @@ type System struct {
 	Forbid []string
 	// Available says with which nodes the system must keep serving: "majority", "partial-partitions" or "every-node".
 	Available string
+	// Survives says what the data survives, if not a power loss of all nodes: "nothing", "kill" or "power loss on ext4".
+	// Rashomon then chooses no fault that is worse.
+	Survives string
 	// Claims replace Guarantees and Allow for some workloads, by name.
 	Claims map[string]Claim
 	// Known has findings that do not fail the test, each with the reason. A key is the "finding" row of a failure, such

@@ -13,7 +13,7 @@ import (
 // A store that renames its log without syncing the directory is safe on ext4, because the next sync of the log commits the name.
 func TestAFailureThatExt4Prevents(t *testing.T) {
 	testtier.Nightly(t, "builds a store, and hunts it three times")
-	const warning = "after a power loss, if the file system is not ext4"
+	const declaration = "claims: {survives: power loss on ext4}"
 	file, _ := bugsOf(t, "raft")
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -22,10 +22,10 @@ func TestAFailureThatExt4Prevents(t *testing.T) {
 	compactsOften := strings.NewReplacer("go: .", "go: "+strconv.Quote(filepath.Dir(file)), "args: [", "args: [-snapshot-entries, '16', ").Replace(string(text))
 	for _, test := range []struct {
 		bug, claims, verdict string
-		warns                bool
+		advises              bool
 	}{
-		{"wal-no-dir-sync", "", "PASS: ", true},
-		{"wal-no-dir-sync", "claims: {posix: true}", "FAIL: ", false},
+		{"wal-no-dir-sync", "", "FAIL: ", true},
+		{"wal-no-dir-sync", declaration, "PASS: ", false},
 		{"none", "claims: {posix: true}", "PASS: ", false},
 	} {
 		edited := filepath.Join(t.TempDir(), "store.yaml")
@@ -33,7 +33,7 @@ func TestAFailureThatExt4Prevents(t *testing.T) {
 			t.Fatal(err)
 		}
 		output, _ := execute(t, command(t), "hunt", edited+":bug="+test.bug, "--nemesis=powerloss", "--nodes=3", "--rate=60", "--seed=1", "--seeds=16", "--shrink=0")
-		if !strings.Contains(output, test.verdict) || strings.Contains(strings.Join(strings.Fields(output), " "), warning) != test.warns {
+		if !strings.Contains(output, test.verdict) || strings.Contains(strings.Join(strings.Fields(output), " "), declaration) != test.advises {
 			t.Errorf("%s with %q:\n%s", test.bug, test.claims, output)
 		}
 	}

@@ -99,7 +99,7 @@ func huntStore(b *testing.B, binary, store string) string {
 	for _, bug := range bugs {
 		b.Run(bug, func(b *testing.B) {
 			hunt := hunts.Hunt{Binary: binary, Target: file + ":bug=" + bug, Seed: *firstSeed}
-			found, took := hunt.First(b, hunts.Limit{Budget: *budget, POSIX: true})
+			found, took := hunt.First(b, hunts.Limit{Budget: *budget})
 			b.ReportMetric(took.Seconds(), "cpu-s")
 			if found == nil {
 				b.ReportMetric(0, "found")

@@ -34,8 +34,9 @@ type Claim struct {
 	// Available names the faults under which the target keeps serving. The default is WithMajority,
 	// unless the target has NoFailover.
 	Available Availability `json:"available,omitempty"`
-	// POSIX promises durability on every file system that follows POSIX, and not only on ext4. A hunt then
-	// fails, instead of warning, if a violation needs a file name that was not synced to be lost.
+	// Survives says what the data survives, if that is less than a power loss of all nodes.
+	Survives Survival `json:"survives,omitempty"`
+	// POSIX means the same as [SurvivesPowerLoss], which is the default.
 	POSIX bool `json:"posix,omitempty"`
 	// Workloads has claims that replace this one for some workloads, by name. A run records only the claim
 	// that applies to it.
@@ -174,5 +175,5 @@ func (c Claim) Validate() error {
 			return fmt.Errorf("the claim for the %s workload: %w", name, err)
 		}
 	}
-	return c.Available.validate()
+	return cmp.Or(c.Available.validate(), c.validateSurvival())
 }

@@ -253,7 +253,8 @@ const (
 	Coverage EventType = "coverage"
 	// Restart reports that all nodes were killed and restarted Took before Time, after the final reads,
 	// so that those could be repeated. Detail is set if the cluster did not serve again. Reason is set
-	// if the data was not checked that way, and says why.
+	// if the data was not checked that way, and says why. If the nodes also lost power, Mode is that of the
+	// power loss, and Activity says what it discarded.
 	Restart EventType = "restart"
 	// AgedData reports that the data which aging had stored was read through every node. Detail is set
 	// if some was missing. Reason is set if it was not checked, and says why.

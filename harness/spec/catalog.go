@@ -181,10 +181,11 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 		}
 		trial.Workload = workload
 		if claim != nil {
-			known := trial.Target.Claim.Known
+			general := trial.Target.Claim // The system has its bugs and its storage under any workload.
 			trial.Target.Claim = *claim
-			if len(claim.Known) == 0 { // The system has its bugs under any workload.
-				trial.Target.Claim.Known = known
+			trial.Target.Claim.Survives = cmp.Or(claim.Survives, general.Survives)
+			if len(claim.Known) == 0 {
+				trial.Target.Claim.Known = general.Known
 			}
 		}
 		if trial.WorkloadFile, err = filepath.Abs(t.Workload); err != nil {

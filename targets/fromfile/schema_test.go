@@ -38,7 +38,7 @@ func TestSchema(t *testing.T) {
 	}
 	claim.Required = nil
 	ofWorkload := claim.CloneSchemas()
-	for _, general := range []string{"cap", "posix", "workloads"} {
+	for _, general := range []string{"cap", "posix", "survives", "workloads"} {
 		delete(ofWorkload.Properties, general)
 	}
 	claim.Properties["workloads"].AdditionalProperties = ofWorkload

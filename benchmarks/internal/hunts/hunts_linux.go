@@ -105,19 +105,14 @@ func (h Hunt) Alarms(tb testing.TB, seeds int) []Finding {
 type Limit struct {
 	// Budget is the processor time of the hunt and its descendants.
 	Budget time.Duration
-	// POSIX also stops it at a violation that ext4 would prevent, of which a hunt only warns.
-	POSIX bool
 }
 
 var newsLine = regexp.MustCompile(`(?m)^\s*seed (\d+): (.*)\n`)
 
 // firstIn returns the first violation in a hunt's progress that stops it, or nil.
-func (l Limit) firstIn(progress string) *Finding {
+func firstIn(progress string) *Finding {
 	for _, match := range newsLine.FindAllStringSubmatch(progress, -1) {
-		title, needsPOSIX := strings.CutSuffix(match[2], " (only a warning, because ext4 would prevent it)")
-		if needsPOSIX && !l.POSIX {
-			continue
-		}
+		title := match[2]
 		if strings.HasSuffix(title, " (allowed)") || strings.HasSuffix(title, " (known)") {
 			continue
 		}
@@ -165,7 +160,7 @@ func (p *process) await(limit Limit) (found *Finding, took time.Duration) {
 		if took > limit.Budget {
 			break
 		}
-		found = limit.firstIn(p.printed())
+		found = firstIn(p.printed())
 	}
 	return found, took
 }

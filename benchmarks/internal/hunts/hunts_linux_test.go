@@ -30,17 +30,12 @@ func TestFirstSkipsWhatDoesNotFailAHunt(t *testing.T) {
 	testtier.RealTime(t, "runs processes")
 	hunt := scripted(t, `
 		echo 'seed 2: stale read (allowed)' >&2
-		echo 'seed 3: lost commit (only a warning, because ext4 would prevent it)' >&2
 		echo 'seed 5: node crashed' >&2
 		while :; do sleep 0.1; done`,
 		`{"trials": 5, "findings": [{"title": "node crashed", "sentence": "n1 crashed"}]}`)
-	for posix, want := range map[bool]Finding{
-		false: {Title: "node crashed", Sentence: "n1 crashed", Seed: 5, Seeds: 1},
-		true:  {Title: "lost commit", Seed: 3, Seeds: 1},
-	} {
-		if found, _ := hunt.First(t, Limit{Budget: time.Minute, POSIX: posix}); found == nil || *found != want {
-			t.Errorf("with POSIX %v, got %+v, want %+v", posix, found, want)
-		}
+	want := Finding{Title: "node crashed", Sentence: "n1 crashed", Seed: 5, Seeds: 1}
+	if found, _ := hunt.First(t, Limit{Budget: time.Minute}); found == nil || *found != want {
+		t.Errorf("got %+v, want %+v", found, want)
 	}
 }
 

@@ -23,6 +23,10 @@ func NameRule(run *history.Run, at time.Duration) string {
 		if e.Type == history.Inject && rowof.Family(e.Of()).LosesUnsyncedData && e.Time <= at {
 			unmeasured[e.Fault] = e.Mode == string(cluster.POSIX)
 		}
+		isEarlierRestart := e.Type == history.Restart && e.Time-e.Took <= at
+		if isEarlierRestart && (crash{}).powerLoss(e.Mode, e.Activity).dropsNames {
+			return needsPOSIX
+		}
 		posix, found := unmeasured[e.Fault]
 		if !found || e.Type != history.Heal || e.Activity == nil || len(e.Activity.Counts) == 0 {
 			continue

@@ -21,8 +21,8 @@ func readBack(run *history.Run) (all []anomaly.Violation) {
 		case e.Detail == "" || e.Type != history.Restart && e.Type != history.AgedData || anyDamaged(run):
 		case e.Type == history.Restart:
 			all = append(all, anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: fmt.Sprintf(
-				"The cluster did not recover when all nodes%s were killed and restarted at %s, after the final reads: %s later, %s. If the system needs longer, raise --recovery-timeout.",
-				exceptSpared(run), sentence.Seconds(e.Time-e.Took), sentence.Seconds(e.Took), sentence.OneLine(e.Detail))})
+				"The cluster did not recover when all nodes%s %s and restarted at %s, after the final reads: %s later, %s. If the system needs longer, raise --recovery-timeout.",
+				exceptSpared(run), howEnded(e, "were killed"), sentence.Seconds(e.Time-e.Took), sentence.Seconds(e.Took), sentence.OneLine(e.Detail))})
 		default:
 			all = append(all, anomaly.Violation{Anomaly: anomaly.LostCommit, Time: e.Time, Sentence: "Data that was stored while the cluster was aged is gone: " + sentence.OneLine(e.Detail) + "."})
 		}
@@ -45,6 +45,14 @@ func notReadBack(run *history.Run) (caveats counts.NotTested) {
 	return caveats
 }
 
+// howEnded says what happened to the nodes at the final restart, given the words for a kill.
+func howEnded(restart history.Event, killed string) string {
+	if restart.Mode != "" {
+		return "lost power"
+	}
+	return killed
+}
+
 // exceptSpared names the nodes that the final restart spares, if any.
 func exceptSpared(run *history.Run) string {
 	return topology.Of(run.Manifest).ExceptDependencies(run.Nodes())
@@ -62,7 +70,7 @@ func FinalNote(run *history.Run, v anomaly.Violation, advice func(v anomaly.Viol
 		switch {
 		case v.At() < max(final, e.Time) || v.Anomaly == anomaly.NoRecovery:
 		case e.Type == history.Restart && e.Reason == "" && v.Anomaly != anomaly.LogPattern && v.Anomaly != anomaly.AssertionFailed:
-			note += fmt.Sprintf(" All nodes%s had been killed and restarted at %s, to check what they had stored.", exceptSpared(run), sentence.Seconds(e.Time-e.Took))
+			note += fmt.Sprintf(" All nodes%s had %s and restarted at %s, to check what they had stored.", exceptSpared(run), howEnded(e, "been killed"), sentence.Seconds(e.Time-e.Took))
 			if v.Anomaly == anomaly.LostCommit && run.Manifest.LeaderOnly {
 				note += " If the update is still in their logs, the new leader serves reads before it has committed those."
 			}

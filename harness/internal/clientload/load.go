@@ -15,7 +15,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
-	"github.com/rashomon-io/rashomon/harness/internal/persistence"
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -75,11 +74,10 @@ type Load struct {
 	// Beside, if not nil, is closed when another load has ended. Until then, this one is not done unless it is stopped.
 	Beside <-chan struct{}
 	// Describe, if not nil, replaces the counts of operations in a line of progress.
-	Describe      func() string
-	Ledger        *service.Ledger
-	Situation     Situation
-	LatestUpdates persistence.Sample
-	Settling      *settle.Tracker
+	Describe  func() string
+	Ledger    *service.Ledger
+	Situation Situation
+	Settling  *settle.Tracker
 
 	seats      []*seat
 	guests     guests

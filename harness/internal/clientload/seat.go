@@ -234,9 +234,6 @@ func (s *seat) complete(operation *history.Operation) {
 		s.load.noteLatency(operation)
 	}
 	s.load.Ledger.Observe(operation, kinds, s.load.Calibration.Timeout())
-	if kinds.OfOperation(operation).Changed(operation) {
-		s.load.LatestUpdates.Add(operation)
-	}
 	isWorker := s.host == nil // Observers must leave the keys of guests alone.
 	if sent && isWorker {
 		s.load.keys.observe(operation, request, s.load.ObservationInterval())

@@ -87,6 +87,24 @@ func (m *Meter) Annotate(ctx context.Context, e *history.Event) {
 	m.active[e.Fault] = meteredFault{*e, m.latest}
 }
 
+// PowerLoss calls cut, which takes the power from some nodes outside the nemesis, and returns what that has discarded. The
+// activity is nil if the world counts nothing.
+func (m *Meter) PowerLoss(ctx context.Context, nodes []cluster.Node, cut func() error) (*history.Activity, error) {
+	reading := func() *cluster.Activity {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		return m.read(ctx)
+	}
+	before := reading()
+	err := cut()
+	after := reading()
+	if before == nil || after == nil {
+		return nil, err
+	}
+	loss := history.Event{Family: history.FamilyPowerLoss.Name, Nodes: nodes}
+	return &history.Activity{Counts: affected(loss, before, after), Lost: lost(loss, after)}, err
+}
+
 // affected returns the effects of a fault on its victims between two readings.
 func affected(inject history.Event, before, after *cluster.Activity) map[history.Counter]int64 {
 	counts := map[history.Counter]int64{}

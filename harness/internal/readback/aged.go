@@ -36,8 +36,7 @@ type agedRead struct {
 }
 
 // checkAgedData reads the sample through every node, records the outcome, and reports whether all was there.
-// If nothing is, that counts only against a durable system.
-func (c Check) checkAgedData(ctx context.Context, durable bool) bool {
+func (c Check) checkAgedData(ctx context.Context) bool {
 	event := history.Event{Type: history.AgedData}
 	text, err := os.ReadFile(filepath.Join(c.Aged.Dir, sampleFile))
 	var reads []*agedRead
@@ -56,9 +55,7 @@ func (c Check) checkAgedData(ctx context.Context, durable bool) bool {
 	default:
 		wrong = c.awaitAged(ctx, reads)
 	}
-	if len(wrong) > 0 && len(wrong) == len(reads) && !durable {
-		event.Reason = inMemory
-	} else if len(wrong) > 0 {
+	if len(wrong) > 0 {
 		first := wrong[max(slices.IndexFunc(wrong, func(read *agedRead) bool { return read.got != "" }), 0)]
 		event.Detail = fmt.Sprintf("%d of %d reads of its keys were wrong; for example, %s returned %s for %s%s instead of %s",
 			len(wrong), len(reads), first.node, cmp.Or(first.got, fmt.Sprintf("an error (%v)", first.err)), aging.KeyPrefix, first.key, first.want)

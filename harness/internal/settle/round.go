@@ -15,9 +15,8 @@ type Result struct {
 	Missing, Disagree bool
 	// Lacking is a lower bound on the updates that were missing from the reads of one worker.
 	Lacking int64
-	// Changed means that a read had another answer than before Freeze, or none. Empty means that no answer
-	// after Freeze had a value other than zero.
-	Changed, Empty bool
+	// Changed means that a read had another answer than before Freeze, or none.
+	Changed bool
 	// Improved means that some answer came closer to the expected one than in any earlier round.
 	Improved bool
 	// Complete means that the round read every key that was amiss in the last complete round, and that
@@ -64,7 +63,6 @@ type round struct {
 	answers map[reader]*answer
 	drained map[account.Name]*account.Read // the last dequeue of each queue
 	drains  bool                           // it has dequeues, whatever their outcome
-	shown   bool                           // some read returned a value other than zero
 	once    bool                           // it must not be repeated
 }
 
@@ -133,7 +131,6 @@ func (t *Tracker) readCustom(worker int, o *history.Operation, values []int64) {
 func (r *round) add(who reader, node string, values []int64, lag int) {
 	a := &answer{node: node, lag: int64(lag)}
 	for _, v := range values {
-		r.shown = r.shown || v != 0
 		a.digest = scramble(a.digest + uint64(v))
 	}
 	r.answers[who] = a
@@ -153,7 +150,7 @@ func (t *Tracker) End() Result {
 	defer t.mu.Unlock()
 	r := t.round
 	t.round = nil
-	result := Result{Repeatable: !r.once, Complete: true, Drains: r.drains, Empty: t.frozen != nil && !r.shown}
+	result := Result{Repeatable: !r.once, Complete: true, Drains: r.drains}
 	different := map[question]map[uint64]bool{}
 	for who, a := range r.answers {
 		if different[who.question] == nil {

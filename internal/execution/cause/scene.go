@@ -222,5 +222,9 @@ func (q *Inquiry) Harmed(v anomaly.Violation) time.Duration {
 // RestartText describes the restart that follows the final reads.
 func RestartText(run *history.Run, at time.Duration) string {
 	nodes := "all nodes" + topology.Of(run.Manifest).ExceptDependencies(run.Nodes())
-	return "kill and restart of " + nodes + " after the load, at " + incident.Seconds(at)
+	what := "kill"
+	if slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Type == history.Restart && e.Mode != "" }) {
+		what = "power loss"
+	}
+	return what + " and restart of " + nodes + " after the load, at " + incident.Seconds(at)
 }

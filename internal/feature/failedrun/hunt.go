@@ -75,7 +75,7 @@ func (r *Run) hunter(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) fun
 			if err != nil {
 				return err
 			}
-			config.Ages, config.Run, config.TriesPOSIX, config.KeepsGoing = nil, workers.Run, false, false
+			config.Ages, config.Run, config.KeepsGoing = nil, workers.Run, false
 			choices := mix.New(ctx, config)
 			series = append(series, &trialloop.Series{Workers: workers, Mix: choices})
 			workers.Limit = max(workers.Limit, r.replayLimit()+choices.Longest())

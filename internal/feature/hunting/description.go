@@ -169,10 +169,6 @@ func (r Result) warnings() (all []warning) {
 	if r.episodes != nil && r.episodes.sharedTerm != "" && r.Conformance() != checker.NotAsClaimed {
 		all = append(all, warning{text: r.episodes.sharedTerm})
 	}
-	if e := r.NeedsPOSIX; e != nil {
-		const format = "%s after a power loss, if the file system is not ext4: a directory was not synced; see %s. To fail on this, claim posix: true"
-		all = append(all, warning{text: fmt.Sprintf(format, e.Title(), relative(e.Dir)), example: e})
-	}
 	if r.Leak != "" {
 		all = append(all, warning{text: r.Leak})
 	}

@@ -126,16 +126,6 @@ func (f *Finding) identify() {
 	f.ID = cause.Identity(run, f.Violation)
 }
 
-// addPOSIX saves a run whose violation needs the POSIX rule for file names.
-func (t *tally) addPOSIX(run trialloop.Run) error {
-	dir, err := t.copy(run, t.options.Report)
-	t.NeedsPOSIX = &Example{Trial: run.Trial, Dir: dir, Command: run.Manifest.Command, Checked: true}
-	if violations := run.Result.Foremost(run.Manifest.Claim); len(violations) > 0 {
-		t.NeedsPOSIX.Violation = violations[0]
-	}
-	return err
-}
-
 // lastFault returns the family of the last fault that began before the given time, or "none". Zero
 // means the end of the run.
 func lastFault(dir string, before time.Duration) (string, error) {

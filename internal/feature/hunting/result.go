@@ -49,9 +49,6 @@ type Result struct {
 	Code *CodeCoverage
 	// Leak, if not empty, describes goroutines or descriptors that faults left behind in such nodes. It is only a warning.
 	Leak string
-	// NeedsPOSIX, if not nil, is the first violation that occurred under the POSIX rule for file names, but not under
-	// that of ext4. It is only a warning. With [history.Claim.POSIX], such violations are findings instead.
-	NeedsPOSIX *Example
 
 	// These count seeds by reason: those that tested nothing, those without a verdict, and those
 	// that could not be run. Beyond 1,000 distinct reasons, the rest are counted together.

@@ -66,7 +66,7 @@ func (s *search) announce(e Example) {
 }
 
 func (s *search) run(ctx context.Context) (Result, error) {
-	s.config.Ages, s.config.Run, s.config.TriesPOSIX = s.workers.Ages, s.workers.Run, true
+	s.config.Ages, s.config.Run = s.workers.Ages, s.workers.Run
 	s.config.KeepsGoing, s.mixed = s.options.KeepGoing, true
 	if _, own := s.config.Trial.Workload.(*typedmodel.Workload); own { // its initial state is that of a new cluster
 		s.config.Ages = nil

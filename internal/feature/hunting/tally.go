@@ -92,14 +92,6 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 		}
 		t.saved = append(t.saved, dir)
 	}
-	if strict := run.OnlyPOSIX; strict != nil && t.NeedsPOSIX == nil {
-		if err := t.addPOSIX(*strict); err != nil {
-			return "", err
-		}
-		defer func() {
-			news = cmp.Or(news, fmt.Sprintf("seed %d: %s (only a warning, because ext4 would prevent it)", run.Trial.Seed, t.NeedsPOSIX.Title()))
-		}()
-	}
 	manifest, crash := run.Manifest, run.Crash
 	violated := crash != nil && crash.Known == "" || run.Result.AsClaimed == checker.NotAsClaimed // whatever failed afterwards
 	seed := findings.Seed{

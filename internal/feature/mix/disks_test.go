@@ -1,10 +1,10 @@
 package mix
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -16,28 +16,30 @@ func TestUnmodifiedServersGetDiskErrors(t *testing.T) {
 	}
 	trials := drawAll(t, c, 1000, 1, nil)
 	wantPossible(t, c, trials)
-	wantDrawn(t, trials, []string{"eio:one:sync-errors", "eio:n1,n2,n3:sync-errors", "enospc:one", "enospc:n1,n2,n3,n4,n5", "powerloss:all"}, []string{"posix"})
+	wantDrawn(t, trials, []string{"eio:one:sync-errors", "eio:n1,n2,n3:sync-errors", "enospc:one", "enospc:n1,n2,n3,n4,n5", "powerloss:all", ":posix"}, nil)
 }
 
-func TestPOSIX(t *testing.T) {
-	for _, claimed := range []bool{false, true} {
-		c := packageConfig()
-		c.TriesPOSIX, c.Trial.Target.Claim.POSIX = !claimed, claimed
-		m, failed, strict := New(t.Context(), c), runWithResult(t, `{"as_claimed": "not as claimed"}`), 0
-		for index := range uint64(200) {
-			trial, _ := m.Draw(t.Context(), index, 1+index)
-			isStrict := strings.Contains(trial.Nemesis, ":posix")
-			other, retried := m.OnExt4(index, trial)
-			if retried != (isStrict && !claimed) || retried && other.Nemesis != strings.ReplaceAll(trial.Nemesis, ":posix", "") {
-				t.Fatalf("claimed: %t: %s is tried again as %s: %t", claimed, trial.Nemesis, other.Nemesis, retried)
-			}
-			m.Learn(index, failed)
-			if isStrict && index >= 100 {
-				strict++
-			}
-		}
-		if (strict > 0) != claimed {
-			t.Errorf("claimed: %t: after failures, %d seeds still have the POSIX rule", claimed, strict)
+func TestSeedsHaveOnlyFaultsThatTheDataMustSurvive(t *testing.T) {
+	for survives, want := range map[history.Survival]struct{ present, absent []string }{
+		"":                              {present: []string{"kill", "powerloss", ":posix"}},
+		history.SurvivesPowerLossOnExt4: {present: []string{"kill", "powerloss"}, absent: []string{":posix"}},
+		history.SurvivesKill:            {present: []string{"kill"}, absent: []string{"powerloss", "eio"}},
+		history.SurvivesNothing:         {present: []string{"partition", "pause"}, absent: []string{"kill", "powerloss", "stop", "eio", "enospc", "--age"}},
+	} {
+		for _, faults := range []string{"", "all"} {
+			t.Run(string(survives)+" "+faults, func(t *testing.T) {
+				c := packageConfig()
+				c.Trial.Target.Claim.Survives = survives
+				c.Fixed.Nemesis = faults
+				wantDrawn(t, drawAll(t, c, deckSize, 1, nil), want.present, want.absent)
+			})
 		}
 	}
+}
+
+func TestNamedFaultsAreDrawnWhateverTheDataSurvives(t *testing.T) {
+	c := packageConfig()
+	c.Trial.Target.Claim.Survives = history.SurvivesNothing
+	c.Fixed.Nemesis = "partition,kill"
+	wantDrawn(t, drawAll(t, c, deckSize, 1, nil), []string{"kill"}, nil)
 }

@@ -27,8 +27,6 @@ type knowledge struct {
 	sites    []option[knownSite]
 	// unreachable has the families that were injected but never reached the system.
 	unreachable map[string]bool
-	// failsPOSIX means that a trial with the POSIX rule for names has failed.
-	failsPOSIX bool
 	// avoid has kinds of events without which the findings so far do not occur.
 	avoid []identity.Kind
 }
@@ -129,9 +127,6 @@ func (l *learner) add(trial plan, seen observation) {
 		if row.Faults > 0 {
 			l.reachable[row.Name] = l.reachable[row.Name] || row.Reach != counts.Unreachable
 		}
-	}
-	if failed && trial.posix {
-		l.latest.failsPOSIX = true
 	}
 	l.latest.started = cmp.Or(l.latest.started, seen.started)
 	if s := l.stages[uint64(len(l.yields))]; s != nil {

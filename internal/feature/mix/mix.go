@@ -46,8 +46,6 @@ type Config struct {
 	// Ages, if not nil, ages the trial's cluster once, and returns the ages to start from. It stops after the given
 	// number of writes or, if that is 0, when the coverage stops growing.
 	Ages func(t spec.Trial, writes int) ([]aging.Start, error)
-	// TriesPOSIX lets seeds apply the POSIX rule for file names although the target does not claim it. See [Mix.OnExt4].
-	TriesPOSIX bool
 	// KeepsGoing means that the hunt continues after a finding, which most later seeds should then avoid.
 	KeepsGoing bool
 	// Run, if not nil, runs a trial that is none of the seeds. Without it, no seed chooses a value size, and
@@ -83,7 +81,6 @@ type Mix struct {
 	episodes   *episodeSpace // nil if no seed has any
 
 	replaced [len(optionalSorts)]atomic.Pointer[error] // the first reason for each
-	onExt4   sync.Map                                  // see OnExt4
 	avoided  sync.Map                                  // see Avoided
 }
 
@@ -164,7 +161,6 @@ func (m *Mix) finish(d *draw, p plan) spec.Trial {
 	m.learner.expect(d.index, p)
 	words := m.request.appliedTo(p.faults)
 	if p.posix {
-		m.onExt4.Store(d.index, words.String())
 		words = xslices.Map(words, underPOSIX)
 	}
 	p.Nemesis = words.String()

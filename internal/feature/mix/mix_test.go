@@ -121,7 +121,6 @@ func TestEverythingSupportedIsDrawn(t *testing.T) {
 
 func TestNoFamilyIsStarved(t *testing.T) {
 	c := packageConfig()
-	c.TriesPOSIX = true
 	wantDrawn(t, drawAll(t, c, deckSize, 1, nil), []string{"partition", "kill", "pause", "powerloss", "clock", ":stall", "members", ":posix"}, nil)
 }
 

@@ -1,22 +1,12 @@
 package mix
 
 import (
-	"cmp"
-
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/spec"
 )
 
-// drawPOSIX decides whether a trial's power losses follow the POSIX rule for file names. Once that has made a trial
-// fail, only a target that claims the rule gets it again.
+// drawPOSIX decides whether a trial's power losses follow the POSIX rule for file names.
 func (m *Mix) drawPOSIX(d *draw, p plan) bool {
-	if !m.posix || !p.faults.has(fault.isPowerLoss) {
-		return false
-	}
-	if d.learned.failsPOSIX && !m.policy(p.Workload).POSIX() {
-		return false
-	}
-	return deal(d, "posix", mostSeeds)
+	return m.posix && p.faults.has(fault.isPowerLoss) && deal(d, "posix", mostSeeds)
 }
 
 // underPOSIX gives a power loss the POSIX rule.
@@ -25,12 +15,4 @@ func underPOSIX(f fault) fault {
 		return f.in(string(cluster.POSIX))
 	}
 	return f
-}
-
-// OnExt4 returns the trial of an index under ext4's rule for file names, if Draw has given it the stricter one of POSIX
-// although the target does not claim that. Most users need not care about a failure that ext4 would have prevented.
-func (m *Mix) OnExt4(index uint64, drawn spec.Trial) (spec.Trial, bool) {
-	expression, ok := m.onExt4.LoadAndDelete(index)
-	drawn.Nemesis, _ = expression.(string)
-	return drawn, ok && !m.policy(cmp.Or(drawn.Workload, m.fixed.Workload)).POSIX()
 }

@@ -36,7 +36,6 @@ func (m *Mix) Replace(index uint64, failed spec.Trial, reason error) (spec.Trial
 		return failed, false
 	}
 	m.replaced[sort].CompareAndSwap(nil, &reason)
-	m.onExt4.Delete(index)
 	m.avoided.Delete(failed.Seed)
 	d := newDraw(index, failed.Seed, knowledge{}, map[string]uint64{}) // out of turn, so with decks of its own
 	p := m.draw(d, m.fixed.Or(spec.Trial{Nodes: m.fewestNodes()}), 0)

@@ -1,10 +1,12 @@
 package mix
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/family"
@@ -45,7 +47,8 @@ func requestedFaults(c Config, fixed spec.Trial) (r request) {
 	if !ok || hasFixedTiming(fixed) || schedule.Requested().Timed {
 		return r
 	}
-	r.asked = schedule.Requested()
+	_, virtual := cmp.Or(c.Trial.World, c.Trial.Target.World).(cluster.Virtual)
+	r.asked = schedule.Fit(c.Trial.Target, virtual).(nemesis.Schedule).Requested()
 	r.words = xslices.Map(r.asked.Words, asWritten)
 	if schedule.Overlap && len(r.words) > 0 {
 		r.modifiers = append(r.modifiers, overlap)
@@ -76,11 +79,11 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 		switch {
 		case !asked.Whole:
 			return nil
-		case !supported && !r.maySkip(asked):
+		case !supported && !maySkip(asked):
 			return nil // if it cannot be injected, each trial says why
 		case !supported:
 			restricted.skipped = append(restricted.skipped, asked.Name)
-		case !r.asked.All:
+		case asked.Named:
 			restricted.required = append(restricted.required, asked.Name)
 		}
 		restricted.families = append(restricted.families, asked.Name)
@@ -102,12 +105,12 @@ func (r *request) restrict(ctx context.Context, c Config, size int) vocabulary {
 }
 
 // maySkip reports whether a hunt may pass without a family that cannot be injected.
-func (r request) maySkip(asked requested.Word) bool {
+func maySkip(asked requested.Word) bool {
 	row := family.Named(asked.Name)
 	if row.Custom || row.ByName {
 		return false
 	}
-	return row.Default || r.asked.All || asked.IfSupported
+	return row.Default || !asked.Named || asked.IfSupported
 }
 
 // drawRequested chooses the faults of a seed that keeps the request's words. Some seeds inject

@@ -86,10 +86,10 @@ func (m *Mix) setFaults(ctx context.Context, c Config, size int) (varies bool) {
 		m.request = requestedFaults(c, m.fixed)
 	}
 	switch {
-	case m.fixed.Nemesis == "" || m.request.asked.OnlyLimits:
+	case m.fixed.Nemesis == "" || m.request.asked.OnlyDefaults:
 		m.fixed.Nemesis = ""
 		m.request.words = nil
-		m.faults = newVocabulary(ctx, c, size).without(m.request.asked.Without)
+		m.faults = newVocabulary(ctx, c, size).without(m.request.asked.Without).without(uncovered(m.target.Claim))
 	case len(m.request.words) > 0:
 		m.faults = m.request.restrict(ctx, c, size)
 	default:
@@ -105,9 +105,8 @@ func (m *Mix) allowOptionalSeeds(ctx context.Context, c Config) {
 		m.nodes = append(slices.Clip(m.nodes), singleNode)
 	}
 
-	wantsPOSIX := c.TriesPOSIX || policy.Of(m.target.Claim).POSIX()
 	usesRealFiles := !m.virtual || programs.Unmodified(m.target)
-	m.posix = m.ChoosesVictims() && wantsPOSIX && usesRealFiles
+	m.posix = m.ChoosesVictims() && policy.Of(m.target.Claim).POSIX() && usesRealFiles
 
 	m.freeServer = m.virtual && !hasFixedTiming(m.fixed) && programs.Unmodified(m.target)
 	if !m.freeServer {
@@ -123,6 +122,8 @@ func (m *Mix) allowOptionalSeeds(ctx context.Context, c Config) {
 func (m *Mix) canAge(c Config) bool {
 	fixed := m.fixed
 	switch {
+	case !policy.Of(m.target.Claim).SurvivesRestart():
+		return false
 	case fixed.Rate != 0 || fixed.Duration != 0:
 		return false
 	case max(fixed.Operations, fixed.Concurrency, fixed.ValueSize, c.Trial.ValueSize, fixed.Age) != 0:

@@ -170,6 +170,12 @@ func (v vocabulary) without(families []string) vocabulary {
 	return v
 }
 
+// uncovered returns the families that the data need not survive.
+func uncovered(claim history.Claim) []string {
+	survival := policy.Of(claim)
+	return family.Names(func(row *family.Row) bool { return !survival.Covers(row) })
+}
+
 // promisesService reports whether the claim names an availability for any workload.
 func promisesService(claim history.Claim) bool {
 	return slices.ContainsFunc(policy.All(claim), func(p policy.Policy) bool { return p.Available() != "" })

@@ -169,14 +169,6 @@ func (l *Loop) run(ctx context.Context, series *Series, index, seed uint64) erro
 	defer run.Discard()
 	learn(run.Dir)
 	if series.Mix != nil {
-		if other, ok := series.Mix.OnExt4(index, trial); ok && run.mayNeedPOSIX() && ctx.Err() == nil {
-			strict := run
-			trial, run = other, NewRun(other, workers.pool.Run(other))
-			defer run.Discard()
-			if strict.Result.AsClaimed == checker.NotAsClaimed && run.Result.AsClaimed != checker.NotAsClaimed {
-				run.OnlyPOSIX = &strict
-			}
-		}
 		run.Result = series.Mix.Attribute(run.Result)
 		run.Avoided = series.Mix.Avoided(seed)
 	}

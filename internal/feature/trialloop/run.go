@@ -5,12 +5,10 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -18,7 +16,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/execution/testlog"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
-	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
@@ -31,8 +28,6 @@ type Run struct {
 	Began  time.Time
 	Took   time.Duration
 	Second *pool.Outcome // of the same trial, if it ran twice
-	// OnlyPOSIX is the same trial under the POSIX rule for file names, if that violated the claim and this one does not.
-	OnlyPOSIX *Run
 	// Avoided are the kinds of events that the trial left out, to get past some findings.
 	Avoided []identity.Kind
 
@@ -82,16 +77,6 @@ func (r Run) cutShort(ended error) bool {
 		return false
 	}
 	return errors.Is(r.Err, ended) || r.Err == nil && r.Result.Verdict == checker.Unknown
-}
-
-// mayNeedPOSIX reports whether a trial has not passed, and a power loss may have undone a change of a name that ext4
-// would have kept.
-func (r Run) mayNeedPOSIX() bool {
-	i := slices.IndexFunc(r.Result.Coverage, func(row counts.Coverage) bool { return family.Named(row.Name).LosesUnsyncedData })
-	if r.Err == nil && r.Result.AsClaimed == checker.AsClaimed || r.Test.Status == testlog.Failed || r.Test.Status == testlog.Skipped {
-		return false
-	}
-	return i < 0 || len(r.Result.Coverage[i].Counts) == 0 || r.Result.Coverage[i].Counts[string(history.CommittedNamesLost)] > 0
 }
 
 // Save copies the run to dir. If the run was checked and report is not nil, it calls that with dir.

@@ -33,6 +33,8 @@ type Row struct {
 	Options Option
 	// ByName means that "all" leaves it out, and Default that a trial has it unless the user names other faults.
 	ByName, Default bool
+	// FurtherDefault says where the default faults have it besides those. Unlike them, it never decides a trial's world.
+	FurtherDefault Worlds
 
 	// Maintenance means that it is an operator's routine. It runs beside the other faults, and counts its own effects.
 	Maintenance bool
@@ -61,6 +63,19 @@ type Row struct {
 	// history.Event.Case. They are played first, and a comparison that lacks one says so.
 	DecidingCases []string
 }
+
+// Worlds select some of the worlds that can inject a family.
+type Worlds int
+
+// The selections.
+const (
+	Nowhere Worlds = iota
+	InSimulation
+	Anywhere
+)
+
+// Include reports whether a world with or without virtual time is among them.
+func (w Worlds) Include(virtual bool) bool { return w == Anywhere || w == InSimulation && virtual }
 
 // A Surface is what a family acts on. It has the values of history.Surface.
 type Surface string

@@ -148,7 +148,7 @@ var (
 
 	Clock = &Row{
 		Name: "clock",
-		On:   OnClocks, BoundedSkew: true,
+		On:   OnClocks, BoundedSkew: true, FurtherDefault: Anywhere,
 		Needs:   []cluster.Fault{cluster.ClockFault},
 		Options: Offset,
 		Words:   Words{Did: "been wrong", Noun: "wrong clock"},
@@ -165,7 +165,7 @@ var (
 
 	PowerLoss = &Row{
 		Name: "powerloss",
-		Away: true, Ends: true,
+		Away: true, Ends: true, FurtherDefault: InSimulation,
 		Effects:    Effects{Halts: true, DropsConnections: true, LosesUnsyncedData: true},
 		Needs:      []cluster.Fault{cluster.KillFault, cluster.DiskFault},
 		DiskEffect: BytesDropped,

@@ -17,6 +17,8 @@ const (
 	None = "none"
 	// All stands for each family that need not be named.
 	All = "all"
+	// Default stands for the faults that Rashomon chooses for a trial's world and claim.
+	Default = "default"
 	// Overlap lets a fault begin before the previous one is healed.
 	Overlap = "overlap"
 	// Liveness ends the faults with a liveness check.
@@ -24,7 +26,7 @@ const (
 )
 
 // Keywords are the words that have no parts.
-var Keywords = []string{None, All, Overlap, Liveness}
+var Keywords = []string{None, Default, All, Overlap, Liveness}
 
 // MaxList is the largest length of a list, in bytes.
 const MaxList = 32 << 10

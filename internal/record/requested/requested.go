@@ -5,12 +5,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // Default are the faults of a trial that names none.
-const Default = "partition,kill,pause"
+const Default = faulttext.Default
 
 // Faults are the parts of a schedule.
 type Faults struct {
@@ -22,8 +23,10 @@ type Faults struct {
 	// Limits are the words that rule something out. Without has the families among that, and MaxSkew the limit on clock errors.
 	Limits, Without []string
 	MaxSkew         time.Duration
-	// OnlyLimits means that no fault was named.
-	OnlyLimits bool
+	// OnlyDefaults means that no fault was named.
+	OnlyDefaults bool
+	// FinalPowerLoss is the mode in which the nodes lose power at the restart that ends the trial, or "" if they are only killed.
+	FinalPowerLoss cluster.Harm
 	// Timed means that some faults have a timing or a trigger of their own.
 	Timed bool
 	// Episodes is their number. Their faults are among the Words.
@@ -47,7 +50,7 @@ type Word struct {
 // A Family is one that a trial was asked to inject, as trial.json records it.
 type Family struct {
 	Name string `json:"name"`
-	// Named means that the user asked for it by its name, and not only by "all".
+	// Named means that the user asked for it by its name, and not only by "all" or "default".
 	Named bool `json:"named,omitempty"`
 	// IfSupported means that the trial may pass in a world that cannot inject it.
 	IfSupported bool `json:"if_supported,omitempty"`

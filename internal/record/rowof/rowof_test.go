@@ -2,12 +2,10 @@ package rowof
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/family"
-	"github.com/rashomon-io/rashomon/internal/record/requested"
 )
 
 func TestBuiltInFamiliesHaveTheirRows(t *testing.T) {
@@ -43,13 +41,5 @@ func TestNewFamiliesAreReplaceable(t *testing.T) {
 		if !row.Replaceable {
 			t.Errorf("%s must set Replaceable", row.Name)
 		}
-	}
-}
-
-// The default faults are a released constant, which cannot be derived from the table.
-func TestTheDefaultFaultsAreThoseOfTheTable(t *testing.T) {
-	names := family.Names(func(row *family.Row) bool { return row.Default })
-	if got := strings.Join(names, ","); got != requested.Default {
-		t.Errorf("the table has %s, want %s", got, requested.Default)
 	}
 }

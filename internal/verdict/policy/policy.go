@@ -24,7 +24,7 @@ type Policy struct {
 	expect, allow, forbid []anomaly.Name
 	known                 []identity.Known
 	available             history.Availability
-	posix                 bool
+	survives              history.Survival
 }
 
 // Of compiles the claim of one workload. An invalid guarantee has only its text, and an invalid known finding is
@@ -32,7 +32,8 @@ type Policy struct {
 func Of(claim history.Claim) Policy {
 	p := Policy{
 		expect: anomaliesOf(claim.Expect), allow: anomaliesOf(claim.Allow), forbid: anomaliesOf(claim.Forbid),
-		available: usualAvailability(claim.Available), posix: claim.POSIX,
+		available: usualAvailability(claim.Available),
+		survives:  usualSurvival(claim.Survives),
 	}
 	for _, text := range claim.Guarantees {
 		g, _ := guarantee.Parse(text)
@@ -136,9 +137,6 @@ func (p Policy) Tolerated(failsOver bool) history.Availability {
 	}
 	return p.available
 }
-
-// POSIX reports whether the system must be durable on every file system that follows POSIX.
-func (p Policy) POSIX() bool { return p.posix }
 
 // Known returns the accepted findings, in a fixed order.
 func (p Policy) Known() []identity.Known { return p.known }

@@ -23,6 +23,7 @@ func Respell(claim history.Claim, own []anomaly.Name) history.Claim {
 	claim.Forbid = respellEach(claim.Forbid, usualAnomaly)
 	claim.Guarantees = respellEach(claim.Guarantees, guarantee.Usual)
 	claim.Available = usualAvailability(claim.Available)
+	claim.Survives = usualSurvival(claim.Survives)
 	return claim
 }
 
@@ -37,6 +38,10 @@ func respellEach(texts []string, usual func(string) string) []string {
 
 func usualAvailability(a history.Availability) history.Availability {
 	return keyword.Usual(a, "", history.WithMajority, history.WithPartialPartitions, history.OnEveryNode)
+}
+
+func usualSurvival(s history.Survival) history.Survival {
+	return keyword.Usual(s, "", history.SurvivesNothing, history.SurvivesKill, history.SurvivesPowerLossOnExt4, history.SurvivesPowerLoss)
 }
 
 var withoutElle = strings.NewReplacer("single item", "single", "nonadjacent item", "nonadjacent", ":", "")

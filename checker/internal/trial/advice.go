@@ -1,0 +1,14 @@
+package trial
+
+import (
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// Advice returns the sentences, each with a leading space, that end a violation which may only break a default promise.
+func Advice(run *history.Run, v anomaly.Violation) string {
+	if v.Known != "" {
+		return ""
+	}
+	return survivalAdvice(run, v)
+}
