@@ -31,7 +31,8 @@ type Role struct {
 	Dependency bool
 
 	// These fields are like those of a System. A role that sets one of the first five has its own program. Any other
-	// role runs the system's, and its further fields replace the system's.
+	// role runs the system's, and its further fields replace the system's. Only Env is added to the system's instead, in
+	// every role.
 	Package    string
 	Command    string
 	Image      string
@@ -66,11 +67,19 @@ func (s System) inherit(r *Role) description.Settings {
 		description.Program("Containers", &r.Containers, s.Containers),
 		description.Program("Main", &r.Main, s.Main),
 		description.OfProgram("Args", &r.Args, s.Args),
-		description.OfProgram("Env", &r.Env, s.Env),
+		description.Added("Env", &r.Env, s.envFor(*r)),
 		description.OfProgram("Files", &r.Files, s.Files),
 		description.OfProgram("Init", &r.Init, s.Init),
 		description.Common("Port", &r.Port, s.Port),
 	)
+}
+
+// envFor returns the system's Env, or nil for a role with a program of its own that takes none.
+func (s System) envFor(r Role) func(Node) []string {
+	if r.Main != nil || r.Containers != nil {
+		return nil
+	}
+	return s.Env
 }
 
 // role returns a role with what it inherits. A system that declares none has one without a name.

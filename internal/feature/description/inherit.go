@@ -4,6 +4,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 )
 
 // A Setting is something about how nodes start that both a role and the system can say, such as their arguments. Each front
@@ -48,6 +49,26 @@ func Merged[V any](name string, role *map[string]V, system map[string]V) Setting
 		maps.Copy(merged, *role)
 		*role = merged
 	}}
+}
+
+// Added is like [Merged], for functions that return entries of the form KEY=value.
+func Added[Node any](name string, role *func(Node) []string, system func(Node) []string) Setting {
+	own := *role
+	if own == nil || system == nil {
+		return replaced(name, everyRole, role, system)
+	}
+	return Setting{name, everyRole, true, true, func() {
+		*role = func(node Node) []string { return withEntries(system(node), own(node)) }
+	}}
+}
+
+// withEntries returns the inherited entries whose keys are not among the own ones, followed by those.
+func withEntries(inherited, own []string) []string {
+	isReplaced := func(entry string) bool {
+		key, _, _ := strings.Cut(entry, "=")
+		return slices.ContainsFunc(own, func(other string) bool { return strings.HasPrefix(other, key+"=") })
+	}
+	return append(slices.DeleteFunc(slices.Clone(inherited), isReplaced), own...)
 }
 
 func replaced[T any](name string, scope scope, role *T, system T) Setting {

@@ -106,7 +106,12 @@ var features = map[string]struct {
 	"environment": {
 		keys:   `program: [a], environment: {A: 1}, roles: [{name: p, environment: {B: 2}}]`,
 		system: system{Command: "a", Env: words("A=1"), Roles: roles{{Name: "p", Env: words("B=2")}}},
-		show:   ofPrograms(func(p cluster.Program) string { return fmt.Sprint(p.Env) }), want: "[A=1 B=2]", wantInGo: "[B=2]",
+		show:   ofPrograms(func(p cluster.Program) string { return fmt.Sprint(p.Env) }), want: "[A=1 B=2]",
+	},
+	"environment of a role with its own program": {
+		keys:   `environment: {A: 1, B: 1}, roles: [{name: p, count: 1, program: [a], environment: {B: 2}}, {name: q, count: 1, program: [b]}]`,
+		system: system{Env: words("A=1", "B=1"), Roles: roles{{Name: "p", Nodes: 1, Command: "a", Env: words("B=2")}, {Name: "q", Nodes: 1, Command: "b"}}},
+		show:   ofPrograms(func(p cluster.Program) string { return fmt.Sprint(p.Env) }), want: "[A=1 B=2]; [A=1 B=1]",
 	},
 	"a command runs as a process": {keys: `program: [a]`, system: system{Command: "a"}, show: world, want: "process"},
 	"an image runs in Docker": {
