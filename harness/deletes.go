@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
@@ -29,5 +31,15 @@ func (c *clients) deletion() (percent int, canDelete bool) {
 		c.trial.tell("warning: the client declares no %s, so this trial deletes nothing", kind)
 		return -1, false
 	}
+	if c.trial.Deletes == 0 && c.trial.avoidsDeletes() {
+		return -1, canDelete
+	}
 	return c.trial.Deletes, canDelete
+}
+
+// avoidsDeletes reports whether the workload must delete only on request: the engine or the live check cannot check deletes, or
+// the system forgets them and a fault may keep a node away for longer.
+func (t *trialPlan) avoidsDeletes() bool {
+	forgets := t.Target.TombstoneLifetime > 0 && !t.policy.Needs(guarantee.Removes)
+	return forgets || t.FailFast || t.Options.Engine == checker.Zones
 }

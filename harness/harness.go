@@ -58,8 +58,8 @@ type Trial struct {
 	// Large values lower the default Rate.
 	ValueSize int
 	// Deletes is the percentage of updates, at most 50, that delete a key or remove an element
-	// from a set; -1 means none, except in the kv workload. The default is the workload's own, and
-	// a hunt varies it by seed.
+	// from a set; -1 means none, except in the kv workload. By default there are a few if the
+	// client can delete, and a hunt varies it by seed.
 	Deletes int
 	// Settings are values for the target's Settings, by name. The others have their defaults.
 	Settings map[string]string

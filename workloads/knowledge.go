@@ -12,6 +12,7 @@ import (
 type registerKnowledge struct {
 	rotation keyRotation
 	races    createRaces
+	deletes  deleteRounds
 
 	mu         sync.Mutex
 	generation int

@@ -34,10 +34,9 @@ type RegisterClient interface {
 	Close() error
 }
 
-// A RegisterDeleter is a RegisterClient that can also remove keys. Hunts then use Delete, and so
-// does a trial with Deletes or Register.DeletePercent. It may leave CompareAndSet out.
+// A RegisterDeleter is a RegisterClient that can also remove keys. It may leave CompareAndSet out.
 //
-// A hunt does not choose to call a Delete that the client only inherits from an embedded value, such as a library's
+// Rashomon does not choose to call a Delete that the client only inherits from an embedded value, such as a library's
 // client, while it declares both Read and Write itself.
 type RegisterDeleter interface {
 	RegisterClient
@@ -76,8 +75,8 @@ type Register struct {
 	// negative one means none, as for systems without a compare-and-set. Without
 	// compare-and-sets there are no creates either.
 	ReadPercent, CompareAndSetPercent int
-	// DeletePercent is the share of all operations that are deletes instead of writes; the
-	// default is none. Deletes need a RegisterDeleter. Keys that are deleted are checked by a
+	// DeletePercent is the share of all operations that are deletes instead of writes. By
+	// default, only one further key of each generation is deleted. Deletes need a RegisterDeleter. Keys that are deleted are checked by a
 	// search, which is slower, and only after the run.
 	DeletePercent int
 }
@@ -113,6 +112,7 @@ func (r Register) Generators(workers []harness.Worker) []harness.Generator {
 
 func (r Register) generator(worker harness.Worker, known *registerKnowledge) harness.Generator {
 	byCount := r.rotatesByCount(worker)
+	deletesApart := r.deletesApart(worker)
 	r = r.forClaim(worker).defaults().withDeletes(worker.Deletes)
 	creates := worker.CanCreate && r.CompareAndSetPercent > 0
 	random := worker.Rand
@@ -170,6 +170,9 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 	if creates {
 		mix = r.racing(worker, byCount, &known.races, fresh, mix)
 	}
+	if deletesApart {
+		mix = known.deletes.before(mix, generation, fresh)
+	}
 
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		if byCount {
@@ -184,21 +187,27 @@ func (r Register) generator(worker harness.Worker, known *registerKnowledge) har
 // every node.
 func (r Register) Final(worker harness.Worker) harness.Generator {
 	byCount := r.rotatesByCount(worker)
+	deletesApart := r.deletesApart(worker)
 	r = r.forClaim(worker).defaults()
 	var reads harness.Generator
 	return harness.GeneratorFunc(func(turn *harness.Turn) (history.Operation, bool) {
 		if reads == nil {
-			reads = harness.Each(r.finalReads(worker, r.generation(byCount, cmp.Or(worker.LoadEnd, turn.Now), turn.Count)))
+			reads = harness.Each(r.finalReads(worker, r.generation(byCount, cmp.Or(worker.LoadEnd, turn.Now), turn.Count), deletesApart))
 		}
 		return reads.Next(turn)
 	})
 }
 
-func (r Register) finalReads(worker harness.Worker, generations int) []history.Operation {
+func (r Register) finalReads(worker harness.Worker, generations int, deletesApart bool) []history.Operation {
 	var reads []history.Operation
 	for i := range (generations + 1) * r.Keys {
 		if readsFinally(worker, i) {
 			reads = append(reads, history.Operation{Kind: history.Read, Key: registerKey(i/r.Keys, i%r.Keys)})
+		}
+	}
+	for generation := range generations + 1 {
+		if deletesApart && readsFinally(worker, generation) {
+			reads = append(reads, history.Operation{Kind: history.Read, Key: deletedKey(generation)})
 		}
 	}
 	shuffle(worker.Rand, reads)

@@ -12,7 +12,9 @@ import (
 )
 
 const (
-	addWinsRemoves = 25 // percent of the updates, by default
+	// These are percentages of the updates, by default.
+	usualRemoves   = 5
+	addWinsRemoves = 25
 	// A set of fewer elements than smallSet is cheap to read, and clients must read to remove what others added.
 	smallSet            = 300
 	smallSetReadPercent = 20
@@ -27,6 +29,8 @@ func (s Set) removeShare(worker harness.Worker) int {
 		return worker.Deletes
 	case s == Set{} && worker.CanDelete && policyOf(worker).Needs(guarantee.Removes):
 		return addWinsRemoves
+	case s == Set{} && worker.CanDelete:
+		return usualRemoves
 	}
 	return 100 * s.RemovePercent / max(100-cmp.Or(s.ReadPercent, setReadPercent), 1)
 }

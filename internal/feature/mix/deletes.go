@@ -14,7 +14,11 @@ import (
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-const usualDeletes = 25
+// These are values of spec.Trial.Deletes.
+const (
+	usualDeletes = 25
+	noDeletes    = -1
+)
 
 // deleteShares are percentages of the updates. Some seeds have none, because a delete can hide a lost write.
 var deleteShares = []option[int]{{value: usualDeletes, weight: 5}, {value: 10, weight: 3}, {value: 0, weight: 3}}

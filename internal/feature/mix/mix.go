@@ -155,6 +155,9 @@ func (m *Mix) drawSeed(d *draw) plan {
 func (m *Mix) finish(d *draw, p plan) spec.Trial {
 	p.Seed = d.seed()
 	p.choices = d.choices
+	if p.Deletes == 0 && m.drawsDeletes(p.Workload) {
+		p.Deletes = noDeletes
+	}
 	if m.learner == nil {
 		return m.withoutKept(p.Trial)
 	}
