@@ -178,7 +178,6 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 	}
 	result = t.Workload.Check(ctx, recorded, options)
 	r.watch.restarts.report(&result)
-	reportUnforwardedStop(r.watch.members.Cluster, &result)
 	if r.drivers != nil {
 		result.Notes = append(result.Notes, r.drivers.Notes()...)
 	}

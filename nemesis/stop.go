@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
 )
 
 // stopTimeout is how long a node may take to exit unless its program has a grace period. It is the default of docker stop.
@@ -28,14 +32,33 @@ func stopNodes(ctx context.Context, hit Hit) (note string, err error) {
 	if !ok {
 		return "", fmt.Errorf("the world cannot stop a node gracefully: %w", errors.ErrUnsupported)
 	}
-	return hit.count(ctx, history.Exits, func(ctx context.Context, node cluster.Node) (string, bool, error) {
+	var unsignaled atomic.Int64
+	note, err = hit.count(ctx, history.Exits, func(ctx context.Context, node cluster.Node) (string, bool, error) {
 		status, err := stopper.Stop(ctx, node, stopTimeout)
-		switch {
-		case err != nil:
+		if err != nil {
 			return "", false, err
-		case status == "":
-			return "did not exit and was killed", false, nil
 		}
-		return "ended with " + status, true, nil
+		outcome := "ended with " + status
+		if status == "" {
+			outcome = "did not exit and was killed"
+		}
+		if clause := unforwarded(hit.Cluster, node); clause != "" {
+			unsignaled.Add(1)
+			outcome += ", and " + clause
+		}
+		return outcome, status != "", nil
 	})
+	if n := unsignaled.Load(); n > 0 {
+		hit.counts[marks.Unsignaled] = n
+	}
+	return note, err
+}
+
+// unforwarded returns a clause that says which of a node's processes did not get the signal of its latest stop, or "".
+func unforwarded(c cluster.Cluster, node cluster.Node) string {
+	const longestClause = 160
+	if reporter, ok := cluster.As[stopsignal.Reporter](c); ok {
+		return oneline.Escape(reporter.Unforwarded(node), longestClause)
+	}
+	return ""
 }

@@ -1,6 +1,8 @@
 package trial
 
 import (
+	"cmp"
+
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
@@ -10,5 +12,5 @@ func Advice(run *history.Run, v anomaly.Violation) string {
 	if v.Known != "" {
 		return ""
 	}
-	return survivalAdvice(run, v)
+	return cmp.Or(unsignaledAdvice(run, v), survivalAdvice(run, v))
 }

@@ -22,6 +22,9 @@ func forcedStops(run *history.Run) []incident.Incident {
 }
 
 func describeForcedStop(f incident.Incident) string {
+	if isUnsignaled(f) {
+		return fmt.Sprintf("The stop signal did not reach the server of the dependency %s, which was killed at %s", cmp.Or(f.Role, plural.And(f.Nodes)), sentence.Seconds(f.Time))
+	}
 	return fmt.Sprintf("The dependency %s did not stop within its grace period, and was killed at %s", cmp.Or(f.Role, plural.And(f.Nodes)), sentence.Seconds(f.Time))
 }
 

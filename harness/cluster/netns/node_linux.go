@@ -174,7 +174,7 @@ func (r *run) Await() {
 	r.stopping.Lock()
 	awaitStop := r.awaitStop
 	r.stopping.Unlock()
-	if awaitStop != nil { // The program may have left a server behind.
+	if awaitStop != nil { // It must see what the program has left behind, before End kills that.
 		awaitStop()
 	}
 	r.node.closeDoors()

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -32,11 +31,10 @@ type run struct {
 	pid   int      // and the process group's number
 	stdin *os.File // our end, to which nothing is written once the node's program runs
 
-	stopping atomic.Bool // it was sent SIGTERM
-
-	mu     sync.Mutex
-	reaped bool          // its number must not be signalled any more
-	gone   chan struct{} // closed when nothing is left of the group
+	mu          sync.Mutex
+	reaped      bool          // its number must not be signalled any more
+	unforwarded func() string // nil unless it was sent the stop signal
+	gone        chan struct{} // closed when nothing is left of the group
 }
 
 // run starts the process, on the node's disk if it has one.
@@ -83,20 +81,20 @@ func (r *run) Signal(ctx context.Context, signal syscall.Signal) error {
 }
 
 func (r *run) Terminate(ctx context.Context, signal string, grace time.Duration) (func() string, error) {
-	r.stopping.Store(true)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.reaped {
 		return nil, os.ErrProcessDone
 	}
 	group := stopsignal.Host{StopSignal: runpolicy.Signal(signal), IDs: r.members}
-	stop, err := stopsignal.Send(group, stopsignal.Rules{Grace: grace})
+	stop, err := stopsignal.Send(group, grace)
 	if errors.Is(err, stopsignal.ErrEnded) { // Await is about to return.
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
-	return stop.Follow(context.WithoutCancel(ctx)), nil
+	r.unforwarded = stop.Follow(context.WithoutCancel(ctx))
+	return r.unforwarded, nil
 }
 
 // members returns the processes of the group, with its leader first.
@@ -147,12 +145,14 @@ func (r *run) awaitStop(ctx context.Context) error {
 	return nil
 }
 
-// Await returns when the process has ended. After SIGTERM it waits for the whole group, because a
-// shell exits before the server that it has started has shut down.
+// Await returns when the process has ended.
 func (r *run) Await() {
 	awaitExit(r.pid)
-	if r.stopping.Load() {
-		awaitStrays(r.pid)
+	r.mu.Lock()
+	await := r.unforwarded
+	r.mu.Unlock()
+	if await != nil { // It must see what the process has left behind, before End kills that.
+		await()
 	}
 	r.node.closeDoors()
 }

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -25,6 +24,7 @@ func (s *simulation) Stop(_ context.Context, name cluster.Node, timeout time.Dur
 func (n *node) stop(timeout time.Duration) string {
 	n.mu.Lock()
 	l, alive := n.life, n.alive()
+	n.unforwarded = ""
 	if alive && l.stopped == nil {
 		l.stopped = make(chan struct{})
 	}
@@ -55,7 +55,7 @@ func (n *node) stop(timeout time.Duration) string {
 func (n *node) noteUnforwarded(unforwarded func() string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.unforwarded = cmp.Or(n.unforwarded, unforwarded())
+	n.unforwarded = unforwarded()
 }
 
 // Unforwarded implements stopsignal.Reporter.

@@ -11,8 +11,8 @@ func TestTracedStopSignalsTheMainProcess(t *testing.T) {
 	const server = `sh -c "trap 'echo ended; exit' TERM; sleep 100 & wait"`
 	for _, test := range []struct{ script, output, unforwarded string }{
 		{`trap 'sleep 1; echo saved; kill $server; wait' TERM; ` + server + ` & server=$!; wait`, "saved\nended", ""},
-		{server + "; true", "ended", "sh does not pass the stop signal on to sh"},
-		{`trap exit TERM; ` + server + ` & wait`, "ended", "sh exits on the stop signal and leaves sh running"},
+		{server + "; true", "", "sh does not pass the stop signal on to sh"},
+		{`trap exit TERM; ` + server + ` & wait`, "", "sh exits on the stop signal and leaves sh running"},
 	} {
 		var unforwarded string
 		program := traced("sh", "-c", test.script)
@@ -22,7 +22,7 @@ func TestTracedStopSignalsTheMainProcess(t *testing.T) {
 			return err
 		}
 		if output := program.run(t).output(); output != test.output || unforwarded != test.unforwarded {
-			t.Errorf("%s: logged %q and warned %q, want %q and %q", test.script, output, unforwarded, test.output, test.unforwarded)
+			t.Errorf("%s: logged %q and noted %q, want %q and %q", test.script, output, unforwarded, test.output, test.unforwarded)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // A Group is a set of nodes that can take over from each other.
@@ -78,7 +79,7 @@ func (t Topology) IsForcedStop(e history.Event) bool {
 		return false
 	}
 	exits, counted := e.Activity.Counts[history.Exits]
-	return counted && exits < int64(len(e.Nodes))
+	return counted && exits < int64(len(e.Nodes)) || e.Activity.Counts[marks.Unsignaled] > 0
 }
 
 // With returns those of the nodes that have the role.

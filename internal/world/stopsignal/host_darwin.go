@@ -19,5 +19,5 @@ func describe(id int, signal syscall.Signal) Process {
 		return Process{ID: id}
 	}
 	name := unix.ByteSliceToString(info.Proc.P_comm[:])
-	return Process{ID: id, Parent: int(info.Eproc.Ppid), Name: name, Command: name, Handles: info.Proc.P_sigcatch&(1<<(signal-1)) != 0}
+	return Process{ID: id, Parent: int(info.Eproc.Ppid), Name: name, Handles: info.Proc.P_sigcatch&(1<<(signal-1)) != 0}
 }

@@ -22,7 +22,7 @@ func describe(id int, signal syscall.Signal) Process {
 	if stat.Threads > 1 || hasSignalFile(id) { // A shell also blocks signals, while it starts a command.
 		handled |= proc.Blocked(id)
 	}
-	return Process{ID: id, Parent: stat.Parent, Name: stat.Name, Command: proc.Read(id, "cmdline"), Handles: handled&(1<<(signal-1)) != 0}
+	return Process{ID: id, Parent: stat.Parent, Name: stat.Name, Handles: handled&(1<<(signal-1)) != 0}
 }
 
 func hasSignalFile(id int) bool {

@@ -31,7 +31,9 @@ func (n *scripted) Processes() []Process {
 	return slices.Clone(n.running)
 }
 
-func (n *scripted) Runs(id int) bool { return tree(n.Processes()).has(id) }
+func (n *scripted) Runs(id int) bool {
+	return slices.ContainsFunc(n.Processes(), func(p Process) bool { return p.ID == id })
+}
 
 func (n *scripted) Signal(id int) error {
 	name := xslices.Find(n.Processes(), func(p Process) bool { return p.ID == id }).Name
@@ -54,7 +56,7 @@ func (n *scripted) exit(names ...string) {
 func chain(names string) (all tree) {
 	for i, name := range strings.Fields(names) {
 		name, handles := strings.CutSuffix(name, "*")
-		all = append(all, Process{ID: i + 1, Parent: i, Name: name, Command: name, Handles: handles})
+		all = append(all, Process{ID: i + 1, Parent: i, Name: name, Handles: handles})
 	}
 	return all
 }
@@ -64,50 +66,37 @@ func TestWhoGetsTheSignal(t *testing.T) {
 		time.Sleep(grace / 2)
 		n.exit("script", "db")
 	}
-	savesSlowly := func(n *scripted) {
-		n.mu.Lock()
-		n.running = append(n.running, Process{ID: 9, Parent: 1, Name: "save", Command: "save"})
-		n.mu.Unlock()
-		time.Sleep(grace - time.Second)
-		n.exit("script", "db", "save")
-	}
 	for name, test := range map[string]struct {
 		processes            string
 		script               func(*scripted)
-		uncontained          bool
 		signals, unforwarded string
 	}{
 		"a server":              {processes: "db*", signals: "db at 0s"},
 		"a script that drains":  {processes: "script* db*", script: drains, signals: "script at 0s"},
-		"a slow command":        {processes: "script* db*", script: savesSlowly, signals: "script at 0s"},
-		"an init process":       {processes: "tini script* db*", script: drains, signals: "script at 0s"},
-		"a child of no concern": {processes: "db* sleep", signals: "db at 0s, sleep at 0s"},
-		"nothing to lose":       {processes: "sh db", signals: "db at 0s"},
+		"an init process":       {processes: "tini script* db*", signals: "tini at 0s"},
+		"a child of no concern": {processes: "db* sleep", signals: "db at 0s"},
+		"nothing to lose":       {processes: "sh db", signals: "sh at 0s"},
+		"go run":                {processes: "go* db*", signals: "db at 0s"},
 		"shells": {
-			processes: "sh bash db*", signals: "db at 0s",
+			processes: "sh bash db*", signals: "sh at 0s",
 			unforwarded: "sh does not pass the stop signal on to db",
-		},
-		"a shell outside a container": {
-			processes: "sh db*", uncontained: true, signals: "sh at 0s, db at 0s",
-			unforwarded: "sh does not pass the stop signal on to db",
-		},
-		"go run": {
-			processes: "go* db*", signals: "db at 0s",
-			unforwarded: "go does not pass the stop signal on to db",
 		},
 		"a script that just exits": {
-			processes: "script* db*", signals: "script at 0s, db at 0s",
+			processes: "script* db*", signals: "script at 0s",
 			unforwarded: "script exits on the stop signal and leaves db running",
 		},
 		"a script that just waits": {
-			processes: "script* db*", script: func(*scripted) {}, signals: "script at 0s, db at 6s",
-			unforwarded: "db ended only when it got the stop signal directly, late in the grace period",
+			processes: "script* db*", script: func(*scripted) {}, signals: "script at 0s",
+			unforwarded: "script has not ended db within the grace period",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				node := &scripted{began: time.Now(), running: chain(test.processes), reacts: map[string]func(*scripted){"script": test.script}}
-				stop, err := Send(node, Rules{Grace: grace, Contained: !test.uncontained})
+				node := &scripted{began: time.Now(), running: chain(test.processes), reacts: map[string]func(*scripted){
+					"script": test.script,
+					"tini":   func(n *scripted) { n.exit("tini", "script", "db") },
+				}}
+				stop, err := Send(node, grace)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -121,7 +110,7 @@ func TestWhoGetsTheSignal(t *testing.T) {
 }
 
 func TestNodeHasEnded(t *testing.T) {
-	if _, err := Send(&scripted{}, Rules{Grace: grace}); !errors.Is(err, ErrEnded) {
+	if _, err := Send(&scripted{}, grace); !errors.Is(err, ErrEnded) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -17,7 +17,7 @@ func terminate(ctx context.Context, request SignalRequest) (await func() string,
 		return nil, err
 	}
 	node := stopsignal.Host{StopSignal: runpolicy.Signal(request.Instead), IDs: targetProcesses}
-	stop, err := stopsignal.Send(node, stopsignal.Rules{Grace: request.Grace, Contained: true})
+	stop, err := stopsignal.Send(node, request.Grace)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package lifecycle
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -31,11 +30,9 @@ func (all Nodes[R, N]) Stop(ctx context.Context, name cluster.Node, timeout time
 // killed or closed. The status is empty unless the run has exited by itself.
 func (n *Node[R]) Stop(ctx context.Context, timeout time.Duration) (status string, err error) {
 	l, await, err := n.terminate(ctx, timeout)
+	defer n.noteUnforwarded(await)
 	if l == nil {
 		return "", err
-	}
-	if await != nil {
-		defer n.noteUnforwarded(await)
 	}
 	select {
 	case <-l.gone:
@@ -69,11 +66,15 @@ func (n *Node[R]) terminate(ctx context.Context, grace time.Duration) (_ *life[R
 	return l, await, nil
 }
 
+// noteUnforwarded takes the result of a stop, or nil if nothing was signaled.
 func (n *Node[R]) noteUnforwarded(await func() string) {
-	unforwarded := await()
+	var unforwarded string
+	if await != nil {
+		unforwarded = await()
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.unforwarded = cmp.Or(n.unforwarded, unforwarded)
+	n.unforwarded = unforwarded
 }
 
 // Unforwarded implements stopsignal.Reporter.

@@ -25,7 +25,7 @@ func TestStopsInDocker(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for script, warns := range map[string]bool{
+	for script, loses := range map[string]bool{
 		"trap 'sleep 0.3; redis-cli SHUTDOWN SAVE; wait; exit 0' TERM; redis-server --save '' & wait": false,
 		"redis-server --save '3600 1'; echo ended":                                                    true,
 	} {
@@ -37,9 +37,9 @@ func TestStopsInDocker(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		warned := strings.Contains(strings.Join(result.Notes, "\n"), "sh does not pass the stop signal on to redis-server")
-		if result.AsClaimed != checker.AsClaimed || warned != warns {
-			t.Errorf("%s: got %v and the warnings %q", script, result.AsClaimed, result.Notes)
+		blamed := len(result.Violations) > 0 && strings.Contains(result.Violations[0].Sentence, "sh does not pass the stop signal on to redis-server")
+		if passed := result.AsClaimed == checker.AsClaimed; passed == loses || blamed != loses {
+			t.Errorf("%s: got %v and the violations %v", script, result.AsClaimed, result.Violations)
 		}
 	}
 }

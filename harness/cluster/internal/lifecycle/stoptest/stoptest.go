@@ -36,7 +36,8 @@ func Run(t *testing.T, build func(*testing.T, cluster.Spec) cluster.Cluster) {
 		{"exits", `trap 'echo flushed; exit 3' TERM; ` + idle, time.Minute, "exit status 3", "flushed", false, ""},
 		{"has no handler", `echo ready; exec sleep 600`, time.Minute, "signal: terminated", "", false, ""},
 		{"ignores the signal", `trap '' TERM; ` + idle, 100 * time.Millisecond, "", "", false, ""},
-		{"runs under a shell", `sh -c "trap 'sleep 0.2; echo flushed; exit' TERM; ` + idle + `"; true`, time.Minute, " ", "flushed", false, "sh does not pass the stop signal on to sh"},
+		{"runs under a shell", `sh -c "trap 'sleep 0.2; echo flushed; exit' TERM; ` + idle + `"; true`, time.Minute, " ", "", false, "sh does not pass the stop signal on to sh"},
+		{"leaves its server", `trap exit TERM; sh -c "trap 'echo flushed; exit' TERM; ` + idle + `" & wait`, time.Minute, " ", "", false, "sh exits on the stop signal and leaves sh running"},
 		{"saves before it ends its server", saving, time.Minute, "exit status 0", "saved\nended", false, ""},
 		{ownSignal, `trap '' TERM; trap 'echo flushed; exit 4' USR1; ` + idle, time.Minute, "exit status 4", "flushed", false, ""},
 		{"crashes", `ulimit -c 0; trap 'kill -s SEGV $$' TERM; ` + idle, time.Minute, "segmentation fault", "", true, ""},
@@ -70,7 +71,10 @@ func Run(t *testing.T, build func(*testing.T, cluster.Spec) cluster.Cluster) {
 			}
 			reporter, _ := cluster.As[stopsignal.Reporter](c)
 			if got := reporter.Unforwarded("n1"); got != test.unforwarded {
-				t.Errorf("got the warning %q, want %q", got, test.unforwarded)
+				t.Errorf("got %q as not passed on, want %q", got, test.unforwarded)
+			}
+			if test.unforwarded != "" && logged("flushed") {
+				t.Error("the server got the signal")
 			}
 			if down := c.State("n1") == cluster.Down; down == test.crashes {
 				t.Errorf("the node is %s", c.State("n1"))

@@ -17,7 +17,7 @@ type Config struct {
 	Args, Env []string
 	// Stdin is nil for a node. Otherwise, writes to standard output and error may block too.
 	Stdin io.Reader
-	// Contained makes the program stop as a node of the docker world does, and end with its first process.
+	// Contained means that all processes belong to the node, as in a container, and not only the group of the first one.
 	Contained bool
 	// Groups are the supplementary groups of the first process.
 	Groups []uint32

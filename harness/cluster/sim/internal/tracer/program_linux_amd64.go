@@ -108,16 +108,12 @@ func (m *program) run(image *image) {
 	}
 }
 
-// ended reports whether the program is over. After the stop signal, a shell may exit before the server that it has started.
+// ended reports whether the program is over, which it is with its first process.
 func (m *program) ended() bool {
-	switch {
-	case m.killed || !m.first.exited:
-		return m.killed
-	case m.stop == nil:
-		return true
+	if m.first.exited && !m.killed && m.stop != nil { // It must see what that has left behind.
+		m.stop.Check()
 	}
-	over := m.stop.Check()
-	return len(m.threads) == 0 || m.config.Contained && over
+	return m.killed || m.first.exited
 }
 
 func (m *program) Kill() {

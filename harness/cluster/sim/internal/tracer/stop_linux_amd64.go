@@ -11,7 +11,7 @@ import (
 )
 
 func (m *program) Terminate(grace time.Duration) (unforwarded func() string) {
-	stop, err := stopsignal.Send(stopping{m}, stopsignal.Rules{Grace: grace, Contained: m.config.Contained})
+	stop, err := stopsignal.Send(stopping{m}, grace)
 	if err != nil { // It has just exited.
 		return func() string { return "" }
 	}
@@ -20,7 +20,7 @@ func (m *program) Terminate(grace time.Duration) (unforwarded func() string) {
 	return stop.Unforwarded
 }
 
-// followStop signals the processes that have waited in vain for the stop signal.
+// followStop notices if the stop signal is not passed on.
 func (m *program) followStop() {
 	if m.stop != nil && !m.stop.Check() {
 		m.wakeBy(m.clock.now + int64(m.stop.Pause()))
@@ -38,9 +38,6 @@ func (m stopping) Processes() []stopsignal.Process {
 		described := stopsignal.Process{ID: p.pid, Name: p.name, Handles: p.handles(m.config.StopSignal)}
 		if p.parent != nil {
 			described.Parent = p.parent.pid
-		}
-		if p.real != 0 { // It has been loaded.
-			described.Command = p.commandLine()
 		}
 		return described, m.config.Contained || p.pgid == m.first.pgid
 	})
