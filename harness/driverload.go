@@ -33,12 +33,10 @@ func prepareDrivers(ctx context.Context, d *deployment) (*driverLoad, error) {
 		return nil, nil
 	}
 	runner, err := driving.New(ctx, t.Target.Drivers, driving.Config{
-		Cluster: clientSide{d.members}, Serving: d.members.Serving, Topology: t.layout.Topology,
+		Cluster: clientSide{d.members}, Serving: d.members.Serving,
 		Guard: d.guard, Secrets: t.secrets, Dir: d.files, Tally: d.tally, Logf: t.tell,
 		Seed: t.Seed, Random: random(t.Seed, driversStream), Rate: t.Rate,
 		LeaderOnly: t.Target.LeaderOnly,
-		Companions: len(t.Target.Services.Companions) > 0,
-		EveryNode:  t.policy.Available() == history.OnEveryNode,
 		Limits:     t.limits(), Recovery: t.Recovery, Bound: t.policy.Bound(guarantee.LongFault),
 	})
 	l := &driverLoad{Runner: runner, logf: t.tell}
@@ -69,7 +67,6 @@ type driversEnd struct {
 	course   *course
 	waiter   *recovery.Waiter
 	recovery time.Duration // the length of that phase
-	baseline driving.Baseline
 }
 
 // await ends the drivers' load, and returns an error unless the system recovers for them.
@@ -77,21 +74,12 @@ func (e *driversEnd) await(ctx context.Context) error {
 	// A load that runs once may have ended the recovery phase early.
 	concurrently.Sleep(ctx, e.course.healed+e.recovery-e.course.now())
 	e.drivers.Drain(ctx)
-	err := e.retry(ctx)
+	err := e.waiter.AwaitDrivers(ctx, e.drivers.Ledger, e.course.healed, func(nodes []cluster.Node) { e.drivers.Retry(ctx, nodes) })
 	if before, after := e.drivers.firstTraffic(), e.drivers.Traffic(ctx); before != nil && after != nil {
 		e.drivers.tried = map[history.Counter]int64{driverrun.NodesTried: int64(len(after.Since(before)))}
 	}
 	return err
 }
 
-// retry repeats the drivers until they have recovered, and records it if they do not.
-func (e *driversEnd) retry(ctx context.Context) error {
-	return e.waiter.AwaitDrivers(ctx, e.drivers.Ledger, e.course.healed, func(nodes []cluster.Node) { e.drivers.Retry(ctx, nodes) })
-}
-
-// check runs the check, and then tests the recovery of the nodes at which the load could not run before.
-func (e *driversEnd) check(ctx context.Context, unrecovered error) {
-	if e.drivers.Check(ctx, unrecovered) && e.drivers.Widen(ctx, e.baseline) {
-		_ = e.retry(ctx) // The failure is in the record.
-	}
-}
+// check runs the check. Unrecovered is the result of await.
+func (e *driversEnd) check(ctx context.Context, unrecovered error) { e.drivers.Check(ctx, unrecovered) }

@@ -3,7 +3,6 @@ package harness_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -13,12 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 )
-
-// availableEverywhere is a claim under which a load may write at any node.
-func availableEverywhere(trial *harness.Trial) { trial.Target.Claim.Available = history.OnEveryNode }
 
 // An importer counts the runs of a load at each node.
 type importer struct {
@@ -43,17 +38,43 @@ func (i *importer) check(ctx context.Context, call drivers.Call) error {
 	return nil
 }
 
-func TestALoadLeavesItsNodeOnlyAfterTheCheck(t *testing.T) {
+func TestOnlyLeaderOnlyKeepsALoadAtOneNode(t *testing.T) {
+	for _, width := range []int{1, 3} {
+		for _, leaderOnly := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				i := &importer{runs: map[cluster.Node]int{}}
+				plan := drivers.Plan{Load: loadOf(i.load), Width: width, Check: checkOf(i.check)}
+				recorded, result, err := drive(t, plan, nil, func(trial *harness.Trial) { trial.Target.LeaderOnly = leaderOnly })
+				switch {
+				case err != nil:
+					t.Fatal(err)
+				case leaderOnly:
+					expectOutcome(t, recorded, result, checker.AsClaimed, "")
+				case len(result.Violations) == 0 || !strings.HasSuffix(result.Violations[0].Sentence, "add LeaderOnly: true to the Target."):
+					t.Errorf("got %v after %v runs", result.Violations, i.runs)
+				}
+			})
+		}
+	}
+}
+
+func TestALoadIsSpreadOnlyWhereItWorked(t *testing.T) {
 	for _, width := range []int{1, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			i := &importer{runs: map[cluster.Node]int{}}
-			recorded, result, err := drive(t, drivers.Plan{Load: loadOf(i.load), Width: width, Check: checkOf(i.check)}, nil)
+			load := func(ctx context.Context, call drivers.Call) error {
+				if err := i.load(ctx, call); err != nil || call.Node != "n2" {
+					return err
+				}
+				return errors.New("read-only replica")
+			}
+			recorded, result, err := drive(t, drivers.Plan{Load: loadOf(load), Width: width, Check: checkOf(works)}, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
 			expectOutcome(t, recorded, result, checker.AsClaimed, "")
-			if len(i.runs) != 3 {
-				t.Errorf("the nodes got %v runs, so the recovery of some was not tested", i.runs)
+			if i.runs["n2"] != 1 || i.runs["n3"] < 5 {
+				t.Errorf("the nodes got %v runs", i.runs)
 			}
 		})
 	}
@@ -62,7 +83,7 @@ func TestALoadLeavesItsNodeOnlyAfterTheCheck(t *testing.T) {
 func TestParallelRunsAreSpread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		i := &importer{runs: map[cluster.Node]int{}}
-		if _, _, err := drive(t, drivers.Plan{Load: loadOf(i.load), Width: 3, Check: checkOf(works)}, nil, availableEverywhere); err != nil {
+		if _, _, err := drive(t, drivers.Plan{Load: loadOf(i.load), Width: 3, Check: checkOf(works)}, nil); err != nil {
 			t.Fatal(err)
 		}
 		if min(i.runs["n1"], i.runs["n2"], i.runs["n3"]) < 30 {
@@ -74,7 +95,7 @@ func TestParallelRunsAreSpread(t *testing.T) {
 func TestAFailedCheckIsNotRepeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		i := &importer{runs: map[cluster.Node]int{}}
-		recorded, result, err := drive(t, drivers.Plan{Load: loadOf(i.load), Check: checkOf(i.check)}, nil, availableEverywhere)
+		recorded, result, err := drive(t, drivers.Plan{Load: loadOf(i.load), Check: checkOf(i.check)}, nil)
 		if err != nil || i.checks != 1 {
 			t.Fatalf("got %v after %d checks", err, i.checks)
 		}
@@ -98,33 +119,12 @@ func TestTheCheckAllowsForRunsAtOtherNodes(t *testing.T) {
 				}
 				return nil
 			}
-			_, result, err := drive(t, drivers.Plan{Load: loadOf(load), Check: checkOf(check)}, nil, availableEverywhere)
+			_, result, err := drive(t, drivers.Plan{Load: loadOf(load), Check: checkOf(check)}, nil)
 			if got := outcomeOf(result, err); !strings.Contains(got, want) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})
 	}
-}
-
-func TestALoadThatTheCheckBreaksGetsAWarning(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		dropped := false
-		load := func(ctx context.Context, call drivers.Call) error {
-			if dropped {
-				return errors.New("no such table")
-			}
-			return works(ctx, call)
-		}
-		check := func(context.Context, drivers.Call) error {
-			dropped = true
-			return nil
-		}
-		_, result, err := drive(t, drivers.Plan{Load: loadOf(load), Check: checkOf(check)}, nil)
-		got := outcomeOf(result, err) + fmt.Sprint(result.Notes)
-		if !strings.HasPrefix(got, string(checker.AsClaimed)) || !strings.Contains(got, "n2 may not have recovered") {
-			t.Errorf("got %q", got)
-		}
-	})
 }
 
 func TestPatienceWithAFirstLoad(t *testing.T) {

@@ -83,7 +83,7 @@ func (r *run) newFinalPhase(trial context.Context, w *workers, leaders *leaderWa
 		reads:   finalReads{trial: t, workers: w, measured: r.measured, waits: r.waits, course: r.course, aside: r.aside, readBack: readBack},
 	}
 	if r.drivers != nil {
-		p.drivers = &driversEnd{drivers: r.drivers, course: r.course, waiter: r.recovery, recovery: t.Recovery, baseline: r.baseline}
+		p.drivers = &driversEnd{drivers: r.drivers, course: r.course, waiter: r.recovery, recovery: t.Recovery}
 	}
 	return p
 }

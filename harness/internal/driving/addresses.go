@@ -54,16 +54,16 @@ func (r *Runner) use(node cluster.Node, purpose driverrun.Purpose) (end func(suc
 	}
 }
 
-// next returns the node for a run of the load. One that works everywhere is spread if it runs in parallel. Between the
-// faults it returns to the nodes where it has failed, and after them it visits each node until that has served it.
+// next returns the node for a run of the load, which is spread over those where it worked before the faults. During a fault,
+// a load that is not parallel stays at its home, because one run that hangs would stop it. After the faults, a load that
+// works everywhere visits each node until that has served it.
 func (r *Runner) next() cluster.Node {
 	nodes := []cluster.Node{r.home()}
-	if r.healedAt.Load() > 0 {
+	switch {
+	case r.healedAt.Load() > 0:
 		nodes = append(r.unvisited(r.Serving()), nodes...)
-	} else if r.Spread {
-		nodes = r.Serving()
-	} else if r.Everywhere && !r.recording.Faulty() {
-		nodes = append(xslices.Filter(r.Serving(), func(node cluster.Node) bool { return r.failures(node) > 0 }), nodes...)
+	case r.Shared && (r.plan.Width > 1 || !r.recording.Faulty()):
+		nodes = append(xslices.Filter(r.Serving(), r.mayWorkAt), nodes...)
 	}
 	a := &r.addresses
 	a.mu.Lock()
@@ -71,6 +71,11 @@ func (r *Runner) next() cluster.Node {
 	return slices.MinFunc(nodes, func(x, y cluster.Node) int { // the least busy, and then the one that was idle for longest
 		return cmp.Or(a.running[x]-a.running[y], a.ended[x].Compare(a.ended[y]))
 	})
+}
+
+// mayWorkAt reports whether the load has worked at a node, or at all others if that has joined since.
+func (r *Runner) mayWorkAt(node cluster.Node) bool {
+	return r.Everywhere || slices.Contains(r.working, node)
 }
 
 // failures counts the runs that have failed at a node since the last one succeeded there.
@@ -94,7 +99,7 @@ func (r *Runner) untilReplicated() (wait time.Duration) {
 	r.addresses.mu.Lock()
 	defer r.addresses.mu.Unlock()
 	for node, ended := range r.addresses.ended {
-		if r.Everywhere && node != home {
+		if r.Shared && node != home {
 			wait = max(wait, r.Recovery-time.Since(ended))
 		}
 	}

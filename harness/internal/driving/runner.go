@@ -27,7 +27,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 const (
@@ -53,11 +52,6 @@ type Config struct {
 	Rate float64
 	// LeaderOnly means that a load may fail at all nodes but one.
 	LeaderOnly bool
-	// EveryNode means that the system claims to serve at any node, whatever happens to the others.
-	EveryNode bool
-	// Topology has the nodes' roles. Companions means that other services run beside the nodes.
-	Topology   topology.Topology
-	Companions bool
 	Limits     limits.Limits
 	// Recovery is the length of the recovery phase.
 	Recovery time.Duration
@@ -78,7 +72,7 @@ type Recording struct {
 }
 
 // A Runner runs the drivers of one trial. Its methods are called in the order New, Prepare, Start, Healed, Drain, Retry,
-// Check, Widen, Retry and Close.
+// Check and Close.
 type Runner struct {
 	Config
 	driverrun.Traits
@@ -90,8 +84,8 @@ type Runner struct {
 	runs                    atomic.Int64
 	succeeded, unsuccessful atomic.Int64
 	addresses               addresses
-	healedAt                atomic.Int64 // a time.Duration
-	visitsLater             bool         // whether the load is tried at the other nodes only after the check
+	healedAt                atomic.Int64   // a time.Duration
+	working                 []cluster.Node // where the load worked before the faults; nil unless it was tried at several
 
 	recording *Recording
 	lanes     chan *recording.Lane // that are not in use
@@ -283,8 +277,8 @@ func (r *Runner) Retry(ctx context.Context, nodes []cluster.Node) {
 }
 
 // Check runs the plan's check once, or records why it cannot. Unrecovered is nil if the drivers work again. The last command
-// of a suite runs in any case, because it may be what tests recovery. It returns false if the trial can no longer pass.
-func (r *Runner) Check(ctx context.Context, unrecovered error) bool {
+// of a suite runs in any case, because it may be what tests recovery.
+func (r *Runner) Check(ctx context.Context, unrecovered error) {
 	var obstacle error
 	if unended := r.unended.Load(); unended != nil && !r.plan.Interrupts {
 		obstacle = errors.New(*unended)
@@ -293,10 +287,11 @@ func (r *Runner) Check(ctx context.Context, unrecovered error) bool {
 	}
 	switch {
 	case r.plan.Check == nil || ctx.Err() != nil:
-		return obstacle == nil
+		return
 	case obstacle == nil:
 		r.settle(ctx)
-		return r.call(ctx, r.plan.Check, driverrun.Check, r.home()).Succeeded()
+		r.call(ctx, r.plan.Check, driverrun.Check, r.home())
+		return
 	}
 	input := driverrun.Input{Purpose: driverrun.Check, Checks: true}
 	o := history.Operation{Kind: history.DriverRun, Key: r.plan.Check.Name, Input: history.JSON(input)}
@@ -304,13 +299,12 @@ func (r *Runner) Check(ctx context.Context, unrecovered error) bool {
 	o.Outcome = history.Fail
 	o.Error = "it was left out, because " + obstacle.Error()
 	complete()
-	return false
 }
 
 // settle gives the nodes time to replicate, if the load has run at several or the check may ask some that it has not visited.
 // A check may consume what it reads, so it cannot be repeated instead.
 func (r *Runner) settle(ctx context.Context) {
-	if !r.Everywhere && !r.visitsLater {
+	if r.working == nil {
 		return
 	}
 	wait := r.Limits.AtMost(r.untilReplicated()+r.Limits.Cache(), limits.ForFinalReads)

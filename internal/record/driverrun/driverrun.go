@@ -58,11 +58,12 @@ type Traits struct {
 	Background bool `json:"background,omitempty"`
 	// Quick means that it ends so often that its outcomes show when the system serves.
 	Quick bool `json:"quick,omitempty"`
-	// Everywhere means that it works at each of several nodes. That may be found out only after the check.
+	// Shared means that it runs at several nodes, and Everywhere that it has worked at each one that serves.
+	Shared     bool `json:"shared,omitempty"`
 	Everywhere bool `json:"everywhere,omitempty"`
 	// Spread means that its parallel runs go to all nodes throughout the trial.
 	Spread bool `json:"spread,omitempty"`
-	// Confined means that they all go to one node instead, because the others may hold their own data.
+	// Confined means that they all go to one node instead, because it does not work at the others.
 	Confined bool `json:"confined,omitempty"`
 	// Pinned means that it has used only the node that it was given, so it should work while others are away.
 	Pinned bool `json:"pinned,omitempty"`

@@ -19,6 +19,9 @@ type Declaration struct {
 // NoFailover declares that no node takes over from another.
 var NoFailover = Declaration{File: "failover: false", System: "NoFailover: true", Target: "NoFailover: true"}
 
+// LeaderOnly declares that only the leader serves.
+var LeaderOnly = Declaration{File: "leader-only: true", System: "LeaderOnly: true", Target: "LeaderOnly: true"}
+
 // Allow returns the declaration that accepts an anomaly.
 func Allow(name anomaly.Name) Declaration {
 	field := fmt.Sprintf("Allow: []string{%q}", name)
