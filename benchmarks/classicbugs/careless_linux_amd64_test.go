@@ -22,12 +22,16 @@ func huntCareless(t *testing.T, mistake string, flags ...string) (output, verdic
 
 func TestLeaks(t *testing.T) {
 	testtier.Nightly(t, "hunts, and then simulates six minutes")
-	warning := regexp.MustCompile(`warning: (\w+) leak: .* by main.watch \(main.go:\d+\)|$`)
+	leak := regexp.MustCompile(`added \d+ (\w+) on .* by main.watch \(main.go:\d+\). If that is intended, add claims: {allow: \[leak\]}|$`)
 	for mistake, want := range map[string]string{"goroutine": "goroutines", "descriptor": "descriptors", "timeout": ""} {
 		output, verdict := huntCareless(t, mistake, "--world=sim")
-		if !strings.HasPrefix(verdict, "PASS") || warning.FindStringSubmatch(output)[1] != want || strings.Contains(output, "not tested: leaks") {
+		found := leak.FindStringSubmatch(strings.Join(strings.Fields(output), " "))[1]
+		if strings.HasPrefix(verdict, "PASS") != (want == "") || found != want || strings.Contains(output, "not tested: leaks") {
 			t.Errorf("%s:\n%s", mistake, output)
 		}
+	}
+	if output, verdict := huntCareless(t, "goroutine", "--world=sim", "--allow=leak"); !strings.HasPrefix(verdict, "PASS") {
+		t.Error(output)
 	}
 }
 

@@ -56,7 +56,6 @@ type huntDocument struct {
 	Promises   checker.Promises   `json:"promises,omitempty"`
 	NotTested  counts.NotTested   `json:"not_tested,omitempty"`
 	Code       *hunt.CodeCoverage `json:"code,omitempty"`
-	Leak       string             `json:"leak,omitempty"`
 	// Allowed counts the seeds with each anomaly that the claim allows. LostCommits counts the updates that were certainly lost.
 	Allowed     map[string]int `json:"allowed,omitempty"`
 	LostCommits int            `json:"lost_commits,omitempty"`
@@ -92,7 +91,7 @@ func (f findings) document(target, report string, outcome error) huntDocument {
 		Target: target, AsClaimed: conformanceOf(outcome), Trials: f.Trials, Faults: f.Faults, Findings: []findingDocument{},
 		Vacuous: f.Vacuous, Undecided: f.Undecided, NotRun: f.NotRun, Nondeterminism: f.Nondeterminism, Report: report,
 		FirstSeed: f.FirstSeed, NeverHappened: f.NeverHappened, Unexpected: f.Unexpected, Promises: f.Promises, NotTested: f.NotTested, Code: f.Code,
-		Allowed: f.Allowed, LostCommits: f.LostCommits, Leak: f.Leak, Avoided: f.Avoided,
+		Allowed: f.Allowed, LostCommits: f.LostCommits, Avoided: f.Avoided,
 	}
 	for _, s := range f.Findings {
 		finding := findingDocument{

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/leaks"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -57,6 +58,7 @@ func Check(whole *history.Run) (f Findings) {
 	leaderless, unawaited := unled(run)
 	stuck, stalled := noFailover(paced)
 	f.Violations = slices.Concat(crashes(run, ended), forbiddenLines(run), messageStorms(run), stuck, noProgress(paced), outages, unrecovered, leaderless, readBack(run))
+	f.Violations = append(f.Violations, leaks.Check(run)...)
 	f.Gaps, f.Uncovered = gapsOf(run, loads)
 	f.Gaps.Service = slices.Concat(f.Gaps.Service, ended.gaps(), unawaited, stalled)
 	f.Unrecovered = wait.Detail != "" || loads[0].total

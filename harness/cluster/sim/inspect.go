@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/record/census"
 )
 
 // setBranch makes the runtime mix a salt into its random numbers from a virtual time on. It is nil without the patched runtime.
@@ -73,7 +73,7 @@ func (s *simulation) takeCensus() {
 	for _, name := range s.spec.Nodes {
 		if n := s.nodes[name]; n.alive() && n.life.takeCensus != nil {
 			n.life.census = append(append(n.life.census, n.life.takeCensus()...), '\f')
-			_ = os.WriteFile(filepath.Join(s.spec.Logs, name, fmt.Sprint(inspect.CensusFile, n.starts)), n.life.census, 0o666)
+			_ = os.WriteFile(filepath.Join(s.spec.Logs, name, fmt.Sprint(census.File, n.starts)), n.life.census, 0o666)
 		}
 	}
 }

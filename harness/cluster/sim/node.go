@@ -61,7 +61,7 @@ type life struct {
 	recordCoverage func()
 	stacks         func() []byte
 	takeCensus     func() []byte
-	census         []byte // see inspect.CensusFile
+	census         []byte // see package census
 	name           string
 	signal         func(syscall.Signal)
 	// signalNamed is set in place of name and signal if the life may have several processes.

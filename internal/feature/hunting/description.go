@@ -169,9 +169,6 @@ func (r Result) warnings() (all []warning) {
 	if r.episodes != nil && r.episodes.sharedTerm != "" && r.Conformance() != checker.NotAsClaimed {
 		all = append(all, warning{text: r.episodes.sharedTerm})
 	}
-	if r.Leak != "" {
-		all = append(all, warning{text: r.Leak})
-	}
 	return all
 }
 

@@ -1,25 +1,28 @@
 package hunting
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
 // leastSeedsForExtras is the length from which a passing hunt of a simulated Go package runs further trials.
 const leastSeedsForExtras = 20
 
-// runExtras looks for leaks and data races, as long as the hunt passes. MustSurvive is as for checkLeaks.
-func (s *search) runExtras(ctx context.Context, totals *tally, mustSurvive bool) (err error) {
+// runExtras looks for leaks and data races, as long as the hunt passes.
+func (s *search) runExtras(ctx context.Context, totals *tally) (err error) {
 	passes := func() bool { return err == nil && totals.result().Conformance() == checker.AsClaimed }
 	if passes() && ctx.Err() == nil {
-		err = s.checkLeaks(ctx, totals, mustSurvive)
+		err = s.checkLeaks(ctx, totals)
 	}
 	switch {
 	case !passes():
@@ -30,6 +33,30 @@ func (s *search) runExtras(ctx context.Context, totals *tally, mustSurvive bool)
 	default:
 		err = s.checkRaces(ctx, totals)
 	}
+	return err
+}
+
+// extraFaults returns the nemesis of a trial that is none of the seeds. The system must survive it, so it has those of the wanted
+// faults that the seeds had. It is "" if the user has chosen their variants or their timing, which then apply.
+func (s *search) extraFaults(totals *tally, wanted ...faulttext.Fault) string {
+	if !s.choosesVictims {
+		return ""
+	}
+	injected := xslices.FilterMap(wanted, func(f faulttext.Fault) (string, bool) { return f.String(), totals.Faults[f.Family] > 0 })
+	return cmp.Or(faulttext.Join(injected...), faulttext.None)
+}
+
+// hasFailed reports whether a trial has a violation that its claim does not accept.
+func hasFailed(run trialloop.Run) bool {
+	return run.Result.AsClaimed == checker.NotAsClaimed || run.Crash != nil && run.Crash.Known == ""
+}
+
+// addExtra adds a finding that the hunt's workers cannot replay, so that it is neither shrunk nor saved as a test's failure.
+func (s *search) addExtra(totals *tally, run trialloop.Run, found Example) (err error) {
+	found.Trial = run.Trial
+	found.Dir, err = totals.copy(run, s.options.Report)
+	totals.extras = append(totals.extras, Finding{Example: found, Seeds: 1, FirstSeed: run.Trial.Seed, FoundAfter: time.Since(totals.began)})
+	totals.Unexpected = append(totals.Unexpected, found.Title())
 	return err
 }
 

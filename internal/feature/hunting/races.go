@@ -21,6 +21,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/execution/testlog"
+	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // access matches one side of a data race, and captures its kind, and the innermost function and line outside the runtime.
@@ -28,7 +30,7 @@ const access = `(?i:previous )?(.+) at 0x.*\n(?:  (?:runtime\.|internal/|sync/).
 
 var raceReport = regexp.MustCompile(`WARNING: DATA RACE\n` + access + access)
 
-// checkRaces runs the nodes as real processes with the race detector. Nothing else that happens in that trial is a finding.
+// checkRaces runs the nodes as real processes with the race detector.
 func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 	defer live.To(s.options.Progress).Time("looking for data races with real processes", "%.0f s so far …")()
 	goflags, _ := exec.CommandContext(ctx, "go", "env", "GOFLAGS").Output() // the build reports a broken toolchain
@@ -37,8 +39,10 @@ func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 		return err
 	}
 	binary.Env = append(binary.Env, "GOFLAGS=-race "+strings.TrimSpace(string(goflags)))
-	run, release := s.runExtra(ctx, binary, spec.Trial{World: process.World().Name(), Nemesis: "pause,kill", Interval: time.Second, Duration: 4 * time.Second}, nil)
+	faults := s.extraFaults(totals, faulttext.Fault{Family: family.Pause.Name}, faulttext.Fault{Family: family.Kill.Name})
+	run, release := s.runExtra(ctx, binary, spec.Trial{World: process.World().Name(), Nemesis: faults, Interval: time.Second, Duration: 4 * time.Second}, nil)
 	defer release() // It removes a temporary directory.
+	command := "GOFLAGS=-race " + run.Manifest.Command
 	for _, node := range run.Manifest.Nodes {
 		text, _ := os.ReadFile(filepath.Join(run.Dir, history.LogsDir, node, "stderr.log"))
 		found := raceReport.FindStringSubmatch(string(text))
@@ -48,12 +52,12 @@ func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 		side := func(m []string) string {
 			return fmt.Sprintf("%s in %s (%s)", strings.ToLower(m[0]), path.Base(m[1]), path.Base(m[2]))
 		}
-		race := Example{Trial: run.Trial, Command: "GOFLAGS=-race " + run.Manifest.Command, Violation: anomaly.Violation{Anomaly: anomaly.LogPattern}}
+		race := Example{Command: command, Violation: anomaly.Violation{Anomaly: anomaly.LogPattern}}
 		race.Violation.Sentence = fmt.Sprintf("%s has a data race between the %s and the %s.", node, side(found[1:]), side(found[4:]))
-		race.Dir, err = totals.copy(run, s.options.Report)
-		totals.races = append(totals.races, Finding{Example: race, Seeds: 1, FirstSeed: run.Trial.Seed, FoundAfter: time.Since(totals.began)})
-		totals.Unexpected = append(totals.Unexpected, race.Title())
-		return err
+		return s.addExtra(totals, run, race)
+	}
+	if foremost := run.Result.Foremost(run.Manifest.Claim); run.Result.AsClaimed == checker.NotAsClaimed && len(foremost) > 0 {
+		return s.addExtra(totals, run, Example{Command: command, Violation: foremost[0]})
 	}
 	if run.Test.Status == testlog.Failed { // such as by a race in the client
 		_, err = totals.add(run)

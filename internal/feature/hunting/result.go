@@ -47,8 +47,6 @@ type Result struct {
 	NeverHappened []string
 	// Code is nil unless the nodes are Go packages in the simulation.
 	Code *CodeCoverage
-	// Leak, if not empty, describes goroutines or descriptors that faults left behind in such nodes. It is only a warning.
-	Leak string
 
 	// These count seeds by reason: those that tested nothing, those without a verdict, and those
 	// that could not be run. Beyond 1,000 distinct reasons, the rest are counted together.

@@ -37,7 +37,9 @@ var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 func (c *checkCall) saveFindings(findings []Finding) {
 	c.t.Helper()
 	for i := range findings {
-		if finding := &findings[i]; !finding.Expected && finding.Trial.Replay == "" && !c.looksForRaces(finding.Trial) && finding.Violation.Anomaly != trialloop.TestFailed {
+		finding := &findings[i]
+		ofExtraTrial := c.looksForRaces(finding.Trial) || finding.Violation.Anomaly == anomaly.Leak
+		if !finding.Expected && finding.Trial.Replay == "" && !ofExtraTrial && finding.Violation.Anomaly != trialloop.TestFailed {
 			var err error
 			if finding.SavedDir, err = c.save(*finding); err != nil {
 				c.t.Errorf("cannot save the failure: %v", err)

@@ -40,6 +40,8 @@ type search struct {
 	counts     bool   // whether examine counts the similar runs of a scenario
 	// choosesSeeds means that a test has left the number of seeds open.
 	choosesSeeds bool
+	// choosesVictims means that the seeds may have any variant of the families that they use.
+	choosesVictims bool
 	// raceWorker returns the worker for real processes. It is nil if run must not start any to look for data races.
 	raceWorker func(context.Context) (pool.Binary, error)
 	// wantsRaces means that the user has asked for the race detector, so even a short simulated hunt looks for races.
@@ -75,6 +77,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	s.config.Workloads = xslices.Filter(s.config.Workloads, func(w harness.Workload) bool { return capability.CheckEngine(ctx, w, engine) == nil })
 	series := &trialloop.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
 	s.workers.Limit += series.Mix.Longest()
+	s.choosesVictims = series.Mix.ChoosesVictims()
 	possibleEpisodes, ruledOut := series.Mix.Episodes()
 	if s.choosesSeeds && len(possibleEpisodes) > 0 {
 		s.options.Seeds = min(s.options.Seeds, checkEpisodeSeeds)
@@ -88,7 +91,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 		return totals.Trials == 0
 	})
 	if err == nil && totals.Trials >= leastSeedsForExtras && s.workers.Virtual && programs.UsesPackages(s.config.Trial.Target) {
-		err = s.runExtras(ctx, totals, series.Mix.ChoosesVictims())
+		err = s.runExtras(ctx, totals)
 	} else if err == nil {
 		err = s.checkWantedRaces(ctx, totals)
 	}

@@ -48,7 +48,7 @@ type tally struct {
 	Result
 	groups    []*group
 	sightings []sighting
-	races     []Finding       // from the race detector, and so from no seed
+	extras    []Finding       // from the trials for leaks and data races, and so from no seed
 	sometimes map[string]bool // whether each sometimes assertion has held
 	untested  untestedTally
 	// expected are promises of the command that its seeds may not mention. With hunts, those of the sometimes assertions count too.
@@ -351,7 +351,7 @@ func (t *tally) result() Result {
 		totals.Expect(t.sometimesPromises())
 	}
 	result.addPromises(totals)
-	result.Elapsed, result.Findings = time.Since(t.began), slices.Concat(t.races, mergeGroups(t.groups))
+	result.Elapsed, result.Findings = time.Since(t.began), slices.Concat(t.extras, mergeGroups(t.groups))
 	if !t.violated() { // otherwise the hunt may have stopped after any number of seeds
 		result.NotTested = t.workloads.refine(t.untested.standing())
 	}

@@ -19,6 +19,8 @@ const (
 	OneLeaderPerTerm Promise = "one leader per term"
 	// LeasesEnd means that a lock is granted again once its lease has ended.
 	LeasesEnd Promise = "leases end"
+	// NoLeaks means that faults leave no goroutines or descriptors behind.
+	NoLeaks Promise = "faults leak nothing"
 	// Survives means that the data survives a restart of all nodes, and a power loss under the POSIX rule.
 	Survives Promise = "data survives"
 	// NarrowExcuses means that a fault allows only the symptoms that it explains, at its victims and while it lasts.
@@ -34,7 +36,7 @@ type Set []Promise
 
 // All returns the defaults of a new trial.
 func All() Set {
-	return Set{FailsOver, ComesBack, OneLeaderPerTerm, LeasesEnd, Survives, NarrowExcuses, WholeData, Tested}
+	return Set{FailsOver, ComesBack, OneLeaderPerTerm, LeasesEnd, NoLeaks, Survives, NarrowExcuses, WholeData, Tested}
 }
 
 // Has reports whether the run made the promise.

@@ -3,15 +3,20 @@ package inspect
 import (
 	"slices"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/record/census"
 )
 
 func TestDescriptorsAreReadBack(t *testing.T) {
-	want := []Descriptor{{1, DescribeCall("main.dial", "/src/a.go", 7)}, {12, DescribeCall("main.open[...]", "b.go", 9)}}
-	census := []byte("goroutine 1 [running]:\nmain.main()\n\n")
-	for _, d := range want {
-		census = d.Append(census)
+	want := []census.Descriptor{
+		{Serial: 1, Origin: DescribeCall("main.dial", "/src/a.go", 7)},
+		{Serial: 12, Origin: DescribeCall("main.open[...]", "b.go", 9)},
 	}
-	if got := Descriptors(string(census)); !slices.Equal(got, want) {
+	text := []byte("goroutine 1 [running]:\nmain.main()\n\n")
+	for _, d := range want {
+		text = d.Append(text)
+	}
+	if got := census.Descriptors(string(text)); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -36,7 +36,7 @@ type Plan struct {
 	Spans []history.Interval `json:"spans,omitempty"`
 	// StacksAt, if positive, is when the stacks of the nodes' goroutines are saved.
 	StacksAt time.Duration `json:"stacks_at,omitempty"`
-	// Census has ascending times at which each node that is a Go package adds its stacks and descriptors to a file; see [CensusFile].
+	// Census has ascending times at which each node that is a Go package adds its stacks and descriptors to a file; see package census.
 	Census []time.Duration `json:"census,omitempty"`
 	// Slot, if positive, is the resolution with which the replay records when each block of code runs.
 	Slot time.Duration `json:"slot,omitempty"`
@@ -179,9 +179,6 @@ func (s *Session) StacksDue() bool {
 	s.stacksTaken = true
 	return true
 }
-
-// CensusFile starts the name of a file in a node's directory of logs, one for each life. A form feed ends each census in it.
-const CensusFile = "census-"
 
 // TakesCensus reports whether a time of Plan.Census is still to come.
 func (s *Session) TakesCensus() bool { return s != nil && len(s.plan.Census) > 0 }

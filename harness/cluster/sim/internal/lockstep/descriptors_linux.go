@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rashomon-io/rashomon/internal/record/census"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
@@ -43,7 +44,7 @@ func (p *Process) Census() []byte {
 	for _, fd := range slices.Sorted(maps.Keys(p.descriptors)) {
 		s := p.site(int(p.descriptors[fd].site - 1))
 		origin := inspect.DescribeCall(string(s.Function.Bytes[:s.Function.Length]), string(s.File.Bytes[:s.File.Length]), int(s.Line))
-		text = inspect.Descriptor{Serial: p.descriptors[fd].serial, Origin: origin}.Append(text)
+		text = census.Descriptor{Serial: p.descriptors[fd].serial, Origin: origin}.Append(text)
 	}
 	return text
 }

@@ -1,9 +1,11 @@
-package hunting
+package leaks
 
 import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/record/census"
 )
 
 func TestLeakIn(t *testing.T) {
@@ -25,9 +27,9 @@ func TestLeakIn(t *testing.T) {
 	} {
 		var text strings.Builder
 		const trace = "goroutine %d [%s, 5 ns]:\nmain.f()\n\tm/a.go:3 +0x1\ncreated by example.com/m.start in goroutine %d\n\tm/a.go:%d +0x2\n\n"
-		for census := range censusSeconds {
+		for taken := range census.Times {
 			for i := range 3 * len(test.periods) {
-				if test.periods[i/3] > census || census > test.lastSeen {
+				if test.periods[i/3] > taken || taken > test.lastSeen {
 					continue
 				}
 				fmt.Fprintf(&text, trace, 100+i, test.state, 10+i, 7)
@@ -37,7 +39,7 @@ func TestLeakIn(t *testing.T) {
 			}
 			text.WriteString("\f")
 		}
-		want := fmt.Sprintf("goroutines leak: the faults added %d on n1 that remained 5 minutes later, created by m.start (a.go:7)", test.want)
+		want := fmt.Sprintf("The faults added %d goroutines on n1 that remained 5 minutes later, created by m.start (a.go:7).", test.want)
 		if got := describeLeak("n1", text.String()); got != want && (got != "" || test.want > 0) {
 			t.Errorf("%s: got %q, want %d", name, got, test.want)
 		}
@@ -47,16 +49,16 @@ func TestLeakIn(t *testing.T) {
 func TestDescriptorLeak(t *testing.T) {
 	const each = 2 // are opened in each period of faults
 	for name, test := range map[string]struct {
-		closed func(serial, census int) bool
+		closed func(serial, taken int) bool
 		want   string
 	}{
-		"leak": {func(int, int) bool { return false }, "descriptors leak: the faults added 12 on n1 that remained 5 minutes later, opened by m.dial (a.go:7)"},
-		"pool": {closed: func(serial, census int) bool { return serial <= each*min(census, faultPeriods) }},
+		"leak": {func(int, int) bool { return false }, "The faults added 12 descriptors on n1 that remained 5 minutes later, opened by m.dial (a.go:7)."},
+		"pool": {closed: func(serial, taken int) bool { return serial <= each*min(taken, census.FaultPeriods) }},
 	} {
 		var text strings.Builder
-		for census := range censusSeconds {
-			for serial := 1; serial <= 10+each*min(census, faultPeriods); serial++ {
-				if !test.closed(serial, census) {
+		for taken := range census.Times {
+			for serial := 1; serial <= 10+each*min(taken, census.FaultPeriods); serial++ {
+				if !test.closed(serial, taken) {
 					fmt.Fprintf(&text, "descriptor %d [opened by m.dial (a.go:7)]\n", serial)
 				}
 			}
