@@ -183,7 +183,8 @@ func (c check) decide(found findings) Result {
 		ownPlan(c.run, r.Statistics),
 		Promises{counted(claims.TestedEnough, r.Statistics.OK, "operation", r.Vacuous)},
 	)
-	if c.run.Manifest.Replayed { // A shrunk run keeps only what its violation needs.
+	// A shrunk run keeps only what its violation needs, and a scenario's steps rule out what they do not do.
+	if c.run.Manifest.Replayed || driverrun.IsScenario(c.run.Manifest) {
 		for i, p := range r.Promises {
 			r.Promises[i].Required = p.Required && !p.Unexercised
 		}

@@ -79,7 +79,9 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 		r.Unsettled = report.Condition()
 		data.diverged = r.addDivergence(ctx, run, claim, data.allowsLoss, report)
 		applicable := claim.Only(func(i int) bool { return row.Refusal(claim.Guarantees()[i].Rules) == "" })
-		if data.allowsLoss && !applicable.LimitsLoss() {
+		bound := claim.Bound(guarantee.OldUpdates | guarantee.CalmForBound)
+		mayBeLate := bound > 0 && report.EndedWithin(bound) // The check of the bound says so.
+		if data.allowsLoss && !applicable.LimitsLoss() && !mayBeLate {
 			data.unexplainedLoss = report.Severe(ctx)
 			data.severe = r.checkUnexplainedLoss(run, claim, data.unexplainedLoss)
 		}

@@ -121,11 +121,22 @@ func TestCoverage(t *testing.T) {
 	}
 }
 
-// The default nemesis includes partitions, which one node cannot have.
+// The default nemesis includes partitions, which one node cannot have. That matters only if the user has named them.
 func TestCoverageOfOneNode(t *testing.T) {
-	faults := nemesis.Combine(nemesis.Partitions(), nemesis.Kills(), nemesis.Pauses())
-	harness.Check(t, harness.Trial{
-		Target: immuneTarget(habits{}), World: sim.World(), Workload: workloads.Register{}, Nemesis: faults,
-		Nodes: 1, Rate: 100, Duration: 8 * time.Second, Seed: 1, Dir: t.TempDir(),
-	})
+	for text, want := range map[string]checker.Conformance{"default": checker.AsClaimed, "partition,kill": checker.Undecided} {
+		faults, err := nemesis.Parse(text, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		run, result, err := harness.Run(t.Context(), harness.Trial{
+			Target: immuneTarget(habits{}), World: sim.World(), Workload: workloads.Register{}, Nemesis: faults,
+			Nodes: 1, Rate: 100, Duration: 8 * time.Second, Seed: 1, Dir: t.TempDir(),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if result.AsClaimed != want {
+			t.Errorf("%s: want %s, got %s", text, want, harness.Summary(run, result))
+		}
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
@@ -165,8 +166,8 @@ func TestAPhaseThatNeverEnds(t *testing.T) {
 				t.Fatalf("the second phase began")
 			}
 		}
-		if told := "The load ended before phase 2 of 2 of the workload's plan began; "; !strings.Contains(strings.Join(result.Notes, "\n"), told) {
-			t.Errorf("warns %q, want %q", result.Notes, told)
+		if told := "The load ended before phase 2 of 2 of the workload's plan began; "; result.AsClaimed != checker.Undecided || !strings.Contains(result.Why(), told) {
+			t.Errorf("%s, because %q, want %q", result.AsClaimed, result.Why(), told)
 		}
 	})
 }

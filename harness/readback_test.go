@@ -242,7 +242,7 @@ func TestSlowAntiEntropy(t *testing.T) {
 	}{
 		"simulated":         {virtualWorld{}, n2SyncsAt(4 * time.Minute), checker.AsClaimed, "The system settled", 6 * time.Minute},
 		"never syncs":       {virtualWorld{}, n2SyncsAt(history.Never), checker.NotAsClaimed, "raise --settle-timeout", 6 * time.Minute},
-		"lost by all nodes": {virtualWorld{}, dropsTheLastSecond, checker.AsClaimed, "lost commit", 15 * time.Second},
+		"lost by all nodes": {virtualWorld{}, dropsTheLastSecond, checker.NotAsClaimed, "without any fault", 15 * time.Second},
 		"real time":         {memoryWorld{}, n2SyncsAt(time.Minute), checker.NotAsClaimed, "reached its limit 10.0", 15 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -30,7 +30,7 @@ func (c repairingClient) Read(ctx context.Context, key string) (int64, bool, err
 }
 
 func TestFailureIfOnlyReadingRepairs(t *testing.T) {
-	for antiEntropy, fails := range map[time.Duration]bool{0: false, lateLoad + 5*time.Second: false, lateLoad + 3*time.Minute: false, history.Never: true} {
+	for antiEntropy, fails := range map[time.Duration]bool{0: false, lateLoad + 5*time.Second: false, lateLoad + time.Minute: false, history.Never: true} {
 		_, result := runLate(t, workloads.Register{}, delayed(0), func(trial *harness.Trial) {
 			trial.Target.Claim = history.Claim{Guarantees: []string{history.Converges}}
 			open, firstReads := trial.Target.Open, &sync.Map{}

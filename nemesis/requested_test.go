@@ -27,7 +27,10 @@ func TestRequested(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := parsed.(Schedule).Requested()
-		if !slices.Contains(got.Families(), test.want) || got.All != test.all || got.Timed != test.timed {
+		isWanted := func(f requested.Family) bool {
+			return f.Name == test.want.Name && f.Named == test.want.Named && f.IfSupported == test.want.IfSupported
+		}
+		if !slices.ContainsFunc(got.Families(), isWanted) || got.All != test.all || got.Timed != test.timed {
 			t.Errorf("%s: got %+v", test.text, got)
 		}
 	}

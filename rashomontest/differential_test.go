@@ -230,7 +230,7 @@ func TestPartitionThatDropsOperations(t *testing.T) {
 		}
 	})
 	r := play(t, model, &memory{}, "")
-	if r.Verdict != checker.Valid || !strings.Contains(fmt.Sprint(r.Notes), "left out") {
-		t.Errorf("got %s (%s) with the warnings %q", r.Verdict, r.Reason, r.Notes)
+	if r.AsClaimed != checker.Undecided || !strings.Contains(r.Why(), "left out") {
+		t.Errorf("got %s (%s)", r.AsClaimed, r.Why())
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -105,7 +106,7 @@ func (f *campaignFlags) register(command *cobra.Command) {
 	flags.StringVar(&f.metrics, "metrics", "", "also write metrics to this `file` in OpenMetrics format")
 	flags.StringVar(&f.options.Name, "name", "", "`name` of the campaign; results are compared with the previous campaign of that name (default: FILE's base name)")
 	flags.StringVar(&f.options.ID, "id", "", "unique `id` of the campaign, for resuming it or sharing it between machines (default: the name and the time)")
-	flags.Var((*shard)(&f.options.Shard), "shard", "run one share of the trials, given as `index/count` from 0/count; exits with 0 once they are recorded, whatever their verdicts")
+	flags.Var((*shard)(&f.options.Shard), "shard", "run one share of the trials, given as `index/count` from 0/count; exits with 1 if one fails, and otherwise with 0 once they are recorded")
 	flags.StringVar(&f.options.Bucket, "bucket", "", "`URL` of an S3-compatible bucket for the results of --shard or --kubernetes, as https://HOST/BUCKET; credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	group(flags, matrixFlags, "target", "workload", "nemesis", "world", "weight")
 	group(flags, searchFlags, "hunt", "seeds", "seed", "for", "parallel", "shrink")
@@ -270,8 +271,12 @@ func (f *campaignFlags) conclude(command *cobra.Command, result *runner.Result) 
 	case result.Interrupted:
 		oneline.Fprintf(command.ErrOrStderr(), "interrupted; run the same command again to resume %s\n", result.Campaign.ID)
 	case shard.Of > 1 && !errors.As(err, new(failureError)):
-		outputOf(command).reason = ""
 		fmt.Fprintf(command.OutOrStdout(), "\nShard %d/%d has recorded its trials. For the verdict, run \"%s campaign merge\" on all shards.\n", shard.Index, shard.Of, f.of.Name)
+		wouldBeRetried := os.Getenv("JOB_COMPLETION_INDEX") != "" // which Kubernetes sets in an Indexed Job
+		if errors.Is(err, ErrNotAsClaimed) && !wouldBeRetried {
+			return err
+		}
+		outputOf(command).reason = "" // The other shards decide the rest.
 		return nil
 	}
 	return err

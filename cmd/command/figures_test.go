@@ -62,6 +62,7 @@ func numbersIn(t *testing.T, text string) map[string]float64 {
 		t.Fatal(err)
 	}
 	delete(result, "took_ns")
+	delete(result, "version")
 	remove(result, "decisions", "witness") // The checker may choose others.
 	numbers := map[string]float64{}
 	var walk func(path string, value any)

@@ -57,7 +57,7 @@ func recorded(t *testing.T, result checker.Result, manifest history.Manifest) []
 	return campaign.Sum(runs, nil)
 }
 
-func TestVerdictNamesFamiliesWithoutFaults(t *testing.T) {
+func TestReportNamesFamiliesWithoutFaults(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("testdata/releases/a701c15/compare/1-raft")); err != nil {
 		t.Fatal(err)
@@ -73,10 +73,10 @@ func TestVerdictNamesFamiliesWithoutFaults(t *testing.T) {
 	if err := history.WriteRun(dir, run); err != nil {
 		t.Fatal(err)
 	}
-	const want = "; some fault families were skipped (powerloss, slowdisk); the run ended before some fault families were due ("
+	const want = "Not tested: some fault families were skipped (powerloss, slowdisk); the run ended before some fault families were due ("
 	code, stdout, stderr := Execute("check", "-v", dir)
-	if _, last, _ := strings.Cut(stdout, "\nPASS: "); code != 0 || !strings.Contains(last, want) {
-		t.Errorf("exit code %d, want 0 and a last line with %q:\n%s%s", code, want, stdout, stderr)
+	if code != 0 || !strings.Contains(stdout, want) {
+		t.Errorf("exit code %d, want 0 and %q:\n%s%s", code, want, stdout, stderr)
 	}
 	if page, err := os.ReadFile(filepath.Join(dir, history.ReportFile)); err != nil || !strings.Contains(string(page), want) {
 		t.Errorf("the report lacks %q: %v", want, err)

@@ -66,10 +66,10 @@ func TestReleasedRunsKeepTheirVerdictsAndMetrics(t *testing.T) {
 			if before, after := then["recovery_ns"].(float64), later["recovery_ns"].(float64); before >= 0 && after > before {
 				then["recovery_ns"] = after
 			}
-			if caveats, ok := now["caveats"].([]any); ok { // Later releases name more that a run did not test.
+			if untested, ok := now["not_tested"].([]any); ok { // Version 1 called these caveats, and later releases name more.
 				earlier, _ := stored["caveats"].([]any)
-				now["caveats"] = slices.DeleteFunc(caveats, func(caveat any) bool {
-					return !slices.ContainsFunc(earlier, func(old any) bool { return reflect.DeepEqual(old, caveat) })
+				now["caveats"] = slices.DeleteFunc(untested, func(entry any) bool {
+					return !slices.ContainsFunc(earlier, func(old any) bool { return reflect.DeepEqual(old, entry) })
 				})
 			}
 			requireSubset(t, "result", stored, now)
@@ -85,6 +85,7 @@ func metrics(t *testing.T, dir string) map[string]any {
 		t.Fatal(err)
 	}
 	delete(result, "took_ns")
+	delete(result, "version")
 	remove(result, "decisions", "witness", "sentence", "reason", "warnings", "detail", "advice")
 	return result
 }

@@ -177,7 +177,7 @@ func TestReadRunRefuses(t *testing.T) {
 		{"no directory", remove(""), " is not a directory; want a run directory"},
 		{"no manifest", remove(TrialFile), "contains no trial.json; want a run directory"},
 		{"no history", remove(HistoryFile), "contains no history.jsonl; want a run directory"},
-		{"version", overwrite(TrialFile, `{"version":9}`), "has format version 9; this build reads versions 1 to 4"},
+		{"version", overwrite(TrialFile, `{"version":9}`), "has format version 9; this build reads versions 1 to 5"},
 		{"manifest", overwrite(TrialFile, `{"version":`), "trial.json: unexpected EOF"},
 		{"wrong type", overwrite(TrialFile, `{"version":2,"nemesis":3}`), `trial.json: field "nemesis": want a string, got number`},
 		{"history", overwrite(HistoryFile, "x\n"), "history.jsonl:1: not a history"},

@@ -51,8 +51,8 @@ func TestWhatJepsenAccepts(t *testing.T) {
 		"counter from text": {acked(0, "add", "2") + readOf(1, "12"), jepsen.Options{Initial: ":a"}, "error", "starts at an integer"},
 		"keyed txn":         {keyed("7"), none, "valid", ""},
 		"txn of other key":  {keyed("8"), none, "INVALID", ""},
-		"repeated element":  {acked(0, "add", "1") + readOf(1, "[1 1]"), none, "valid", "returned 1 twice"},
-		"in a g-set":        {acked(0, "add", "1") + readOf(1, "[1 1]"), jepsen.Options{Model: "g-set"}, "valid", "returned 1 twice"},
+		"repeated element":  {acked(0, "add", "1") + readOf(1, "[1 1]"), none, "INVALID", ""},
+		"in a g-set":        {acked(0, "add", "1") + readOf(1, "[1 1]"), jepsen.Options{Model: "g-set"}, "INVALID", ""},
 	})
 }
 

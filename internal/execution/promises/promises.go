@@ -94,5 +94,6 @@ func OnlyUnexercised(trial checker.Promises) bool {
 
 // TestedTooLittle reports whether a trial is vacuous.
 func TestedTooLittle(trial checker.Promises) bool {
-	return slices.ContainsFunc(trial, func(p checker.Promise) bool { return p.Name == claims.TestedEnough && p.Status == checker.NotChecked })
+	enough := xslices.Find(trial, func(p checker.Promise) bool { return p.Name == claims.TestedEnough })
+	return enough.Required && enough.Status == checker.NotChecked
 }

@@ -48,7 +48,7 @@ func (d Description) brief(knownFindings string) summary.Summary {
 	case summary.Pass:
 		d.addPass(&s)
 	default:
-		s.NotTested = slices.Concat(d.untested, d.neverHeld, d.gaps)
+		s.NotTested = slices.Concat(d.untested, d.gaps)
 		d.addTested(&s, "")
 		for _, setback := range d.setbacks {
 			s.AddFrequent(setback.shortLabel, "trial", setback.reasons)

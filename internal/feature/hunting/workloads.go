@@ -48,7 +48,7 @@ func (w workloadTally) neverTested() (open checker.Promises) {
 	const enoughTrials = 3 // Fewer may all have drawn faults under which nothing is served.
 	for _, workload := range slices.Sorted(maps.Keys(w)) {
 		total := xslices.Find(*w[workload], func(total *promises.Total) bool { return total.Name == claims.TestedEnough })
-		if len(w) > 1 && total != nil && total.Status == checker.NotChecked && total.Trials >= enoughTrials {
+		if len(w) > 1 && promises.TestedTooLittle(w[workload].Promises()) && total.Trials >= enoughTrials {
 			open = append(open, checker.Promise{
 				Name: claims.Runs(workload), Status: checker.NotChecked, Required: true,
 				Detail: fmt.Sprintf("No trial of the %s workload tested enough. %s", workload, total.Detail),

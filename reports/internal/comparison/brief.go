@@ -60,7 +60,7 @@ func (c Comparison) briefWith(table view.Grid, shown int) string {
 		ignored := row.lostWrite.Witness[len(row.lostWrite.Witness)-2]
 		row.writeWitness(&w, row.lostWrite, "A lost write", view.Clean(summary.Call(ignored, nil), 60)+" was later ignored")
 	}
-	view.Fact{Label: "warning", Lines: c.warnings()}.WriteText(&w)
+	view.Fact{Label: "note", Lines: c.warnings()}.WriteText(&w)
 	view.Fact{Label: "not tested", Lines: c.shared(func(s System) []string { return slices.Concat(s.missing, s.clientDoubt) })}.WriteText(&w)
 	c.writeUntried(&w)
 	var failures strings.Builder

@@ -54,7 +54,7 @@ func TestBriefTextOfACorrectSystem(t *testing.T) {
 	if !strings.Contains(text, "\n(random node): no leader is known") {
 		t.Errorf("the label is not explained:\n%s", text)
 	}
-	if strings.Contains(text, "A stale read") || strings.Contains(text, "A lost write") || !strings.Contains(text, "warning     the leader of store is unknown") {
+	if strings.Contains(text, "A stale read") || strings.Contains(text, "A lost write") || !strings.Contains(text, "note        the leader of store is unknown") {
 		t.Errorf("want no witness, and a warning about the leader:\n%s", text)
 	}
 }

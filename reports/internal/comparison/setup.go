@@ -25,7 +25,7 @@ func (c Comparison) setup() []view.Fact {
 	warnings = append(warnings, c.overloadNote()...)
 	return xslices.Filter([]view.Fact{
 		{Label: "systems", Lines: xslices.Map(ran, System.description)},
-		{Label: "warning", Lines: warnings},
+		{Label: "note", Lines: warnings},
 	}, func(f view.Fact) bool { return len(f.Lines) > 0 })
 }
 
