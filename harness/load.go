@@ -68,6 +68,9 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 		if w.observers != nil && w.observers.Plan.CostlyReads && !w.all[i].removes() {
 			generator = withFewerReads(w.all[i].Rand, generator)
 		}
+		if plan := t.heartbeat(); w.observers == nil && plan != nil && plan.Registers {
+			generator = w.followingKeys(i, generator)
+		}
 		generator = markDeferrable(without(w.clients.lacks, generator))
 		l.Generators = append(l.Generators, forLoad(throttled(l, variableRate(w.all[i].Rand, rate, generator))))
 	}

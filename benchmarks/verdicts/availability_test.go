@@ -61,6 +61,7 @@ type availabilityCell struct {
 	noFailover bool
 	// parallel, if positive, replaces the clients by a load with so many runs at a time.
 	parallel int
+	clients  int
 	rate     float64
 	seed     uint64
 	want     checker.Conformance
@@ -107,7 +108,14 @@ var availabilityCells = map[string]availabilityCell{
 	"nine in ten fail":        {forwarder: forwarder{failing: 18}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(90 %) failed"}},
 	"writes fail":             {forwarder: forwarder{failing: 19, onlyWrites: true}, faults: "partition:n3:reset", want: fail, says: []string{"nearly all updates"}},
 	"fail until restart":      {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset,kill:n2", seed: 2, want: fail, says: []string{"n2 did not recover within 1m0s"}},
-	"half fail":               {forwarder: forwarder{failing: 10}, faults: "partition:n3:reset", want: pass, says: []string{"n2 may not have recovered"}},
+	"half fail":               {forwarder: forwarder{failing: 10}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover", "(50 %) failed", `Allow: []string{"no recovery"}`}},
+	"half fail, allowed":      {forwarder: forwarder{failing: 10}, faults: "partition:n3:reset", claim: history.Claim{Allow: []string{"no recovery"}}, want: pass},
+	"half fail until restart": {forwarder: forwarder{failing: 10}, faults: "partition:n3:reset,kill:n2", seed: 2, want: fail, says: []string{"n2 did not recover"}},
+	"half fail for a while":   {forwarder: forwarder{failing: 10, heals: 50 * time.Second}, faults: "partition:n3:reset", want: pass, omits: "recover"},
+	"a quarter fail":          {forwarder: forwarder{failing: 5}, faults: "partition:n3:reset", want: fail, says: []string{"n2 did not recover"}},
+	"one in twenty fails":     {forwarder: forwarder{failing: 1}, faults: "partition:n3:reset", want: pass, omits: "recover"},
+	"dead shard, few clients": {forwarder: forwarder{deadShard: true}, faults: "partition:n3:reset", clients: 3, want: fail, says: []string{"did not recover"}},
+	"few clients":             {forwarder: forwarder{namesLeader: true}, faults: "partition,kill", clients: 3, want: pass, omits: "recover"},
 	"nearly all runs fail":    {forwarder: forwarder{failing: 19}, faults: "partition:n3:reset", parallel: 1, want: fail, says: []string{"n2 did not recover"}},
 	"runs fail everywhere":    {forwarder: forwarder{failing: 19, everywhere: true}, faults: "partition:n3:reset", parallel: 3, want: fail, says: []string{"did not recover"}},
 	"runs recover":            {forwarder: forwarder{failing: 19, everywhere: true, heals: 50 * time.Second}, faults: "partition:n3:reset", parallel: 3, want: pass, omits: "recover"},
@@ -195,7 +203,7 @@ func (c availabilityCell) trial(t *testing.T) harness.Trial {
 	}
 	return harness.Trial{
 		Target: target, World: sim.World(), Workload: workload, Nemesis: faults,
-		Nodes: len(nodes), Rate: cmp.Or(c.rate, 60), Seed: cmp.Or(c.seed, 1), Dir: t.TempDir(),
+		Nodes: len(nodes), Concurrency: c.clients, Rate: cmp.Or(c.rate, 60), Seed: cmp.Or(c.seed, 1), Dir: t.TempDir(),
 	}
 }
 

@@ -47,7 +47,7 @@ var endings = map[string]ending{
 	"peers/one-hangs":            {behavior: "hangs", nemesis: "kill:n3", want: "FAIL", says: "n3 did not recover"},
 	"peers/the-other-refuses":    {behavior: "refuses", nodes: 2, nemesis: "kill:n2", want: "FAIL", says: "n2 did not recover"},
 
-	"helper/set-up-port": {behavior: "set-up", nodes: 2, roles: withHelper, nemesis: "kill:n2", want: "PASS", says: "n2 may not have recovered"},
+	"helper/set-up-port": {behavior: "set-up", nodes: 2, roles: withHelper, nemesis: "kill:n2", want: "FAIL", says: "give its role a health check"},
 	"helper/locks-up":    {behavior: "locks-up", nodes: 2, roles: withHelper, nemesis: "kill:n2", want: "FAIL", says: "n2 was up before"},
 	"peers/never-listen": {behavior: "set-up", nemesis: "kill:n3", want: "FAIL", says: "n3 was up before"},
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
@@ -29,7 +28,7 @@ func shareOf(shares []service.Share, scope service.Scope) service.Share {
 	return xslices.Find(shares, func(s service.Share) bool { return s.Scope == scope })
 }
 
-// checkShares checks the nodes that had served a few requests, and failed the others, when the harness stopped waiting.
+// checkShares checks the nodes that served some requests, and failed many, when the harness stopped waiting.
 func (r *recovery) checkShares(lapses []service.Lapse) {
 	for _, l := range lapses {
 		if l.Falters == 0 {
@@ -60,41 +59,14 @@ func describeShare(s service.Share, subject string) string {
 		subject, s.Group, s.Failures, s.Requests, 100*s.Failed(), sentence.Seconds(s.From), sentence.Seconds(s.To), sentence.OneLine(s.Error))
 }
 
-// longFaltering returns a node that failed nearly all requests for longer than the limit at the end of a window.
+// longFaltering returns a node that failed many requests for longer than the limit at the end of a window.
 func longFaltering(run *history.Run, window service.Span, limit time.Duration) (service.Share, bool) {
 	last := service.Span{From: window.To - limit, To: window.To}
 	ledger := service.LedgerOf(run, window.To)
 	share := xslices.Find(service.SharesOf(run, last), func(s service.Share) bool {
 		lapse, falters := ledger.Faltering(s.Node, window.From)
 		throughout := falters && lapse.Falters <= last.From
-		return throughout && s.Unrecovered() && s.Degraded()
+		return throughout && s.Unrecovered() && s.Alternated()
 	})
 	return share, share.Requests > 0
-}
-
-// degradedNodes warns of a node that still failed many requests when the load ended. The harness does not wait for it,
-// so it may only have been slow to recover.
-func (r *recovery) degradedNodes() []string {
-	run := r.run
-	healed, end := run.Healed(), service.LoadEnd(run)
-	if healed >= end || len(r.violations) > 0 {
-		return nil
-	}
-	if !unansweredSince(run, healed+(end-healed)/2) {
-		return nil
-	}
-	degraded := xslices.Filter(lateShares(run, service.Span{From: healed, To: end}), service.Share.Degraded)
-	if len(degraded) == 0 {
-		return nil
-	}
-	nodes := xslices.Distinct(xslices.Map(degraded, func(s service.Share) string { return s.Node }))
-	if nodes[0] == "" {
-		nodes = []string{"The system"}
-	}
-	subject := "it"
-	if len(nodes) > 1 {
-		subject = nodes[0]
-	}
-	return []string{fmt.Sprintf("%s may not have recovered: %s. A longer --recovery shows whether that lasts.",
-		plural.And(nodes), describeShare(degraded[0], subject))}
 }

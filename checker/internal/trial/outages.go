@@ -1,6 +1,8 @@
 package trial
 
 import (
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
+
 	"cmp"
 	"fmt"
 	"slices"
@@ -31,7 +33,8 @@ func (r *recovery) checkOutages() {
 		return
 	}
 	add := func(key string, at time.Duration, text string) {
-		r.violations = slices.Insert(r.violations, 0, anomaly.Violation{Anomaly: anomaly.NoRecovery, Key: key, Time: at, Sentence: text + "." + raiseRecovery})
+		text += "." + raiseRecovery + allowAdvice(run, defaults.ComesBack, anomaly.NoRecovery)
+		r.violations = slices.Insert(r.violations, 0, anomaly.Violation{Anomaly: anomaly.NoRecovery, Key: key, Time: at, Sentence: text})
 	}
 	record := service.Of(run)
 	for _, w := range calm.FaultFree(run) {

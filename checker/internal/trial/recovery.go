@@ -7,6 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/record/calm"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -86,19 +90,48 @@ func (r *recovery) awaited(node string) bool { return slices.Contains(r.wait.Nod
 
 // excused reports whether a node, or the whole cluster if that is "", had a reason not to serve.
 func (r *recovery) excused(node string) bool {
-	return r.wait.Reason != "" || damagedBy(r.run, node, r.wait.Time)
+	return r.excuse() != "" || damagedBy(r.run, node, r.wait.Time)
+}
+
+// excuse returns a clause that says why the wait shows nothing about the system, or "".
+func (r *recovery) excuse() string {
+	wait := service.Span{From: r.wait.Time - r.wait.Took, To: r.wait.Time}
+	if stalled := stalledDuring(r.run, wait); r.wait.Reason == "" && stalled > 0 {
+		return "while the harness itself stalled for " + sentence.Seconds(stalled)
+	}
+	return sentence.OneLine(r.wait.Reason)
+}
+
+// stalledDuring is like calm.Stalled, for the promise that nodes come back.
+func stalledDuring(run *history.Run, span service.Span) time.Duration {
+	if !run.Manifest.Defaults.Has(defaults.ComesBack) {
+		return 0
+	}
+	return calm.Stalled(run, span)
+}
+
+// allowAdvice returns a space and the sentence that ends a violation of a default, or "" if the run has not recorded that.
+func allowAdvice(run *history.Run, promise defaults.Promise, name anomaly.Name) string {
+	if !run.Manifest.Defaults.Has(promise) {
+		return ""
+	}
+	return " " + policy.Allow(name).Advice(run.Manifest)
 }
 
 func (r *recovery) violate(format string, args ...any) {
 	advice := raiseRecovery
 	if r.wait.Mode == service.HealthMode {
 		advice = " If it needs longer, raise --recovery-timeout, or --start-timeout if it was restarted."
+		if r.wait.Detail == service.ClosedPorts {
+			advice += " If it needs its port only for being set up, give its role a health check."
+		}
 	}
 	for _, node := range r.wait.Nodes {
 		if listening, probed := r.wait.Listening[node]; probed && !listening && r.run.Manifest.Timeouts.Recovery == 0 {
 			advice = " A port of " + node + " was closed; if it needs longer to start, raise --start-timeout."
 		}
 	}
+	advice += allowAdvice(r.run, defaults.ComesBack, anomaly.NoRecovery)
 	r.violations = append(r.violations, anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: r.wait.Time, Sentence: fmt.Sprintf(format, args...) + "." + advice})
 }
 
@@ -110,7 +143,7 @@ func (r *recovery) when() string {
 }
 
 func (r *recovery) why() string {
-	return ", " + cmp.Or(sentence.OneLine(r.wait.Reason), "although all nodes were running and all links were up")
+	return ", " + cmp.Or(r.excuse(), "although all nodes were running and all links were up")
 }
 
 // checkCluster checks the reads and the updates that no node has served. If none ever did, the run is vacuous instead,

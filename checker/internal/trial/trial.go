@@ -27,7 +27,7 @@ type Findings struct {
 	// Unrecovered means that reads or updates still failed on every node when the harness stopped waiting.
 	Unrecovered bool
 
-	degraded, unobserved []string // notes
+	unobserved []string // notes
 }
 
 // Check returns the findings of a trial, which may have clients, drivers or both.
@@ -44,7 +44,6 @@ func Check(whole *history.Run) (f Findings) {
 	}
 	for _, r := range loads {
 		r.checkOutages()
-		f.degraded = append(f.degraded, r.degradedNodes()...)
 	}
 	ended := exitsOf(whole)
 	for _, e := range eventsOf(run, history.Unserved) {
@@ -112,7 +111,7 @@ func gapsOf(run *history.Run, loads []*recovery) (gaps Gaps, uncoveredUpdates in
 // Notes are facts about how a trial went.
 func (f Findings) Notes(run *history.Run, s statistics.Statistics) []string {
 	return slices.Concat(
-		forcedStopWarning(run), f.unobserved, f.degraded, fewAnswers(run, s), stalls(run),
+		forcedStopWarning(run), f.unobserved, fewAnswers(run, s), stalls(run),
 		bypassed(run, s), livenessNotes(run), rivals(run), conflicts(run), unconfirmed(run),
 	)
 }

@@ -64,11 +64,11 @@ func (w *Waiter) Undecided(next history.Event) bool {
 	return w.Ledger.KindFails(w.Load.Serving(), provenFailures)
 }
 
-// keepsFaltering reports whether a node has failed most requests since some time in the span, and still does. Frequent faults
+// keepsFaltering reports whether a node has failed many requests since some time in the span, and still does. Frequent faults
 // explain that, unless it has failed again after the last one, when the cluster served.
 func (w *Waiter) keepsFaltering(node cluster.Node, began service.Span) bool {
 	lapse, found := w.Ledger.Faltering(node, began.From)
-	if !found || !lapse.Intermittent {
+	if !found || !lapse.Erratic {
 		return false
 	}
 	tooRecent := lapse.Falters >= began.To
@@ -89,7 +89,6 @@ func (w *Waiter) Watch(ctx context.Context) {
 		pause = min(pause, max(bound/probesPerBound, listening.Probe))
 	}
 	defer w.Load.Calibration.Ease(false)
-	defer w.Nodes.watchReopening(ctx)()
 	timesOut := func(l service.Lapse) bool {
 		return l.Kind == "" && l.State == service.NotServed && l.Last.Reply == opclass.TimedOut
 	}

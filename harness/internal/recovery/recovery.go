@@ -22,7 +22,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 )
@@ -67,7 +66,7 @@ type shortfall struct {
 	fails bool           // something was asked for in vain
 	nodes []cluster.Node // that were asked in vain
 	lacks []string       // the groups of requests that no node has served
-	// falters means that a node promptly fails most requests. A lower rate could hide that, as when a circuit breaker
+	// falters means that a node promptly fails many requests. A lower rate could hide that, as when a circuit breaker
 	// lets one request a second through.
 	falters bool
 
@@ -271,8 +270,6 @@ func (w *Waiter) record(ctx context.Context, s shortfall, since time.Duration, m
 		case !owes:
 		case slices.Contains(s.nodes, node): // The event about the requests names it.
 		case mayStillStart && errors.Is(why, errClosed):
-		case !s.fails && w.Nodes.mayStayClosed(node, why):
-			w.Load.Recorder.Event(history.Event{Type: marks.Unconfirmed, Mode: marks.ClosedPort, Nodes: only, Took: now - since})
 		default:
 			add(history.Event{Mode: service.HealthMode, Nodes: only, Detail: why.Error()})
 		}

@@ -20,7 +20,7 @@ import (
 // HealthTimeout limits one health check.
 const HealthTimeout = 30 * time.Second
 
-var errClosed = errors.New("it accepts no connections")
+var errClosed = errors.New(service.ClosedPorts)
 
 // Nodes knows whether the nodes are up. A node with a health check is up when that passes. Any other is up when it
 // listens or, if it never had a port, when it runs.
@@ -31,10 +31,9 @@ type Nodes struct {
 	// Health returns the health check of a node, or nil.
 	Health func(cluster.Node) func(context.Context) error
 
-	mu       sync.Mutex
-	before   map[cluster.Node]bool          // whether a node that was surveyed listened, or was healthy
-	up       map[cluster.Node]time.Duration // when it was first seen after its last restart
-	reopened []cluster.Node                 // that have passed their check after a restart
+	mu     sync.Mutex
+	before map[cluster.Node]bool          // whether a node that was surveyed listened, or was healthy
+	up     map[cluster.Node]time.Duration // when it was first seen after its last restart
 }
 
 // Survey finds out which of the nodes listen or are healthy before the faults. It tries each again until end is called, which
@@ -95,9 +94,6 @@ func (n *Nodes) probe(ctx context.Context, nodes []cluster.Node) map[cluster.Nod
 		began := n.Load.Recorder.Now()
 		starting := n.isStarting(node)
 		err := n.check(ctx, node)
-		if starting && err == nil {
-			n.noteReopened(node)
-		}
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		listened, surveyed := n.before[node]

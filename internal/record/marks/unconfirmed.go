@@ -10,6 +10,7 @@ const (
 	// FailedLoad means that the load has failed at the node after the check. Detail is the failure, and Reason says why it is
 	// unknown whether the load ever worked there.
 	FailedLoad = "load"
-	// ClosedPort means that an auxiliary node has not opened its port again in the time that the event Took.
+	// ClosedPort means that an auxiliary node has not opened its port again in the time that the event Took. Only runs
+	// without defaults.ComesBack have it.
 	ClosedPort = "port"
 )

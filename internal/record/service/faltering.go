@@ -1,6 +1,8 @@
 package service
 
 import (
+	"cmp"
+	"math"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -8,23 +10,23 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
-// A node falters if it fails most of its reads, or of its updates, and serves a few. One answer must not count as its
-// recovery, so the ledger keeps a score that each answer raises and each failure lowers. The score drifts upwards if the
-// node serves more than a third.
+// A node falters if it serves some of its reads, or of its updates, but a clearly smaller share than before the faults. A few
+// answers in a row must not count as its recovery, so the ledger judges by the latest outcomes.
 const (
-	answerScore = 2
-	// A steady node has at most steadyScore, and begins to falter at zero.
-	steadyScore = 8
-	// A faltering node is steady again at recoveredScore. At nine failures in ten, about one request in a million gets there.
-	recoveredScore = 16
-	steadyStreak   = recoveredScore / answerScore
-	// cleanAnswers in a row are enough for a node that has not failed since it first answered again.
-	cleanAnswers = 3
+	// recentOutcomes is the number of outcomes from which the share is estimated.
+	recentOutcomes = 256
+	// A node is steady again after a series of answers that is so unlikely at its share of failures, or after steadyStreak.
+	unlikely     = 1e-6
+	steadyStreak = 64
+	// outageFailures in a row are an outage, and cleanAnswers in a row end one.
+	outageFailures = 8
+	cleanAnswers   = 3
 	// minComebacks is the number of answers after failures that tell faltering from a change of role, in which a few
 	// concurrent requests may complete out of order.
 	minComebacks = 3
-	// stoppedAfter failures in a row show that a node has stopped serving altogether.
-	stoppedAfter = 300
+	// A node is erratic if it has had erraticComebacks in its last erraticOutcomes. Faults are too far apart to cause that.
+	erraticComebacks = 6
+	erraticOutcomes  = 32
 	// A node is reliable if it has served at least fewestReliable requests before the faults, and
 	// answersPerFailure for each that failed.
 	fewestReliable    = 10
@@ -33,13 +35,17 @@ const (
 
 // A steadiness follows the outcomes of one group of requests at one node. The zero value is steady.
 type steadiness struct {
-	deficit   int             // by which a steady node's score is below steadyScore
-	falters   time.Duration   // since when, or zero
-	score     int             // of a faltering node
-	streak    int             // of answers
-	comebacks []time.Duration // the last answers that followed a failure
+	recent   []outcome     // in the order of completion
+	unsteady time.Duration // the first failure after the last steadyStreak, or zero
+	streak   int           // of answers
 
 	answers, failures int // from the first answer on
+}
+
+// An outcome is that of a request that was invoked at some time.
+type outcome struct {
+	at     time.Duration
+	failed bool
 }
 
 func (s *steadiness) note(at time.Duration, request opclass.Request) {
@@ -49,13 +55,81 @@ func (s *steadiness) note(at time.Duration, request opclass.Request) {
 	case showsOnlyPresence(request):
 		s.streak++
 	default:
-		s.answer(at)
+		s.streak++
+		s.answers++
+		s.remember(outcome{at: at})
 	}
-	if s.score >= recoveredScore || s.streak >= steadyStreak {
-		s.falters = 0
-		s.score = 0
-		s.deficit = 0
+	if s.streak >= steadyStreak {
+		s.unsteady = 0
 	}
+}
+
+func (s *steadiness) fail(at time.Duration) {
+	s.streak = 0
+	if s.answers > 0 {
+		s.failures++
+	}
+	s.unsteady = cmp.Or(s.unsteady, at, 1)
+	s.remember(outcome{at: at, failed: true})
+}
+
+func (s *steadiness) remember(o outcome) {
+	s.recent = append(s.recent[max(len(s.recent)+1-recentOutcomes, 0):], o)
+}
+
+// since returns the recent outcomes of the requests that were invoked at the given time or later.
+func (s *steadiness) since(since time.Duration) outcomes {
+	return xslices.Filter(s.recent, func(o outcome) bool { return o.at >= since })
+}
+
+// outcomes are in the order of completion.
+type outcomes []outcome
+
+func (all outcomes) failures() int {
+	return xslices.Count(all, func(o outcome) bool { return o.failed })
+}
+
+// comebacks counts the answers that followed a failure.
+func (all outcomes) comebacks() (count int) {
+	for i := 1; i < len(all); i++ {
+		if all[i-1].failed && !all[i].failed {
+			count++
+		}
+	}
+	return count
+}
+
+func (all outcomes) last(count int) outcomes { return all[max(len(all)-count, 0):] }
+
+// unsteady returns the outcomes from the first answer to the last failure. Those before are an outage that has ended.
+func (all outcomes) unsteady() outcomes {
+	for len(all) > 0 && all[0].failed {
+		all = all[1:]
+	}
+	for len(all) > 0 && !all[len(all)-1].failed {
+		all = all[:len(all)-1]
+	}
+	return all
+}
+
+// failureShare returns the share of the recent requests that fail, or 0 if the node has been steady after the given time.
+func (s *steadiness) failureShare(since time.Duration) float64 {
+	if s.unsteady == 0 {
+		return 0
+	}
+	beforeStreak := outcomes(s.recent[:max(len(s.recent)-s.streak, 0)])
+	if s.streak < cleanAnswers && beforeStreak.last(outageFailures).failures() == outageFailures {
+		return 1
+	}
+	unsteady := s.since(since).unsteady()
+	if unsteady.failures() < minComebacks-1 {
+		return 0
+	}
+	share := float64(unsteady.failures()) / float64(len(unsteady))
+	if math.Pow(1-share, float64(s.streak)) < unlikely {
+		return 0
+	}
+	return share
 }
 
 // showsSteadiness reports whether a request counts for or against its node. Some fail by design: a system may lack
@@ -77,35 +151,6 @@ func showsOnlyPresence(request opclass.Request) bool {
 	return request.Outcome == opclass.Idle || comparisonFailed
 }
 
-func (s *steadiness) answer(at time.Duration) {
-	if s.streak == 0 {
-		s.comebacks = append(s.comebacks, at)
-		s.comebacks = s.comebacks[max(len(s.comebacks)-minComebacks, 0):]
-	}
-	s.streak++
-	s.answers++
-	if s.falters > 0 {
-		s.score += answerScore
-	} else {
-		s.deficit = max(s.deficit-answerScore, 0)
-	}
-}
-
-func (s *steadiness) fail(at time.Duration) {
-	s.streak = 0
-	if s.answers > 0 {
-		s.failures++
-	}
-	if s.falters > 0 {
-		s.score = max(s.score-1, 0)
-		return
-	}
-	s.deficit++
-	if s.deficit >= steadyScore {
-		s.falters = max(at, 1)
-	}
-}
-
 func (s *steadiness) isReliable(of Scope) bool {
 	fewest := fewestReliable
 	if of.Group == Runs { // One run stands for many requests.
@@ -114,13 +159,9 @@ func (s *steadiness) isReliable(of Scope) bool {
 	return s.answers >= max(fewest, answersPerFailure*s.failures)
 }
 
-func (s *steadiness) comebacksSince(since time.Duration) int {
-	return xslices.Count(s.comebacks, func(at time.Duration) bool { return at >= since })
-}
-
 // Faltering returns the reads, the updates or the runs of a node that served nearly all of them before the faults, has served
-// some since the given time, and fails most. The node may have become a replica instead, if it now serves none in a way that
-// a role explains. The node "" stands for the runs of a load at whichever node it used.
+// some since the given time, and fails clearly more than before. The node may have become a replica instead, if it fails
+// them in a way that a role explains. The node "" stands for the runs of a load at whichever node it used.
 func (l *Ledger) Faltering(node string, since time.Duration) (Lapse, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -130,25 +171,25 @@ func (l *Ledger) Faltering(node string, since time.Duration) (Lapse, bool) {
 func (l *Ledger) faltering(node string, since time.Duration) (Lapse, bool) {
 	for _, scope := range l.steadyScopes(node) {
 		e := l.find(scope)
-		if !l.roles.isReliable(scope) || e.steadiness.falters == 0 {
+		if !l.roles.isReliable(scope) || e.answered() < since { // To serve none is another lapse.
 			continue
 		}
-		if e.answered() < since { // To serve none is another lapse.
-			continue
-		}
-		comebacks := e.steadiness.comebacksSince(max(since, e.steadiness.falters))
-		if comebacks <= 1 && e.steadiness.streak >= cleanAnswers { // An outage has ended.
+		share := e.steadiness.failureShare(since)
+		if share < l.roles.failureLimit(scope)*awaitedShare {
 			continue
 		}
 		lapse := l.lapse(scope, since)
-		stopped := comebacks < minComebacks || len(e.failures) >= stoppedAfter
+		recent := e.steadiness.since(since)
+		stopped := recent.comebacks() < minComebacks
 		mayFollow := l.leaderOnly && node != ""
-		if stopped && (mayFollow || l.roles.explains(scope, lapse.Last.Reply)) {
+		mayLeadSomeShards := share < nearlyAll
+		if stopped && mayFollow || (stopped || mayLeadSomeShards) && l.roles.explains(scope, lapse.Last.Reply) {
 			continue
 		}
 		lapse.State = NotServed
-		lapse.Falters = e.steadiness.falters
-		lapse.Intermittent = comebacks >= minComebacks
+		lapse.Falters = e.steadiness.unsteady
+		lapse.Intermittent = !stopped
+		lapse.Erratic = !stopped && share >= nearlyAll*awaitedShare || recent.last(erraticOutcomes).comebacks() >= erraticComebacks
 		return lapse, true
 	}
 	return Lapse{}, false

@@ -32,7 +32,10 @@ func TestFaltering(t *testing.T) {
 	}{
 		"steady":            {never, never, false},
 		"one in twenty":     {never, mostly, true},
-		"one in two":        {never, func(i int) bool { return i%2 != 0 }, false},
+		"one in two":        {never, func(i int) bool { return i%2 != 0 }, true},
+		"three in four":     {never, func(i int) bool { return i%4 == 0 }, true},
+		"a few fail":        {never, func(i int) bool { return i%15 == 0 }, false},
+		"steady again":      {never, func(i int) bool { return i < 170 && i%2 != 0 }, false},
 		"back after outage": {never, func(i int) bool { return i < 197 }, false},
 		"one answer so far": {never, func(i int) bool { return i < 199 }, true},
 		"never reliable":    {mostly, mostly, false},
@@ -50,15 +53,24 @@ func TestFaltering(t *testing.T) {
 // The harness asks after every request, so a lucky series must not end its wait.
 func TestChanceDoesNotEndFaltering(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	mostly := func(int) bool { return random.IntN(20) != 0 }
-	l := NewLedger(false)
-	healed := sendWrites(l, 0, 100, func(int) bool { return false })
-	l.EndWarmUp(nil)
-	now := sendWrites(l, healed, 200, mostly)
-	for i := range 20_000 {
-		now = sendWrites(l, now, 1, mostly)
-		if _, falters := l.Faltering("n2", healed); !falters {
-			t.Fatalf("n2 counts as recovered after %d requests", i)
+	for _, share := range []float64{0.95, 0.5, 0.3} {
+		fails := func(int) bool { return random.Float64() < share }
+		l := NewLedger(false)
+		healed := sendWrites(l, 0, 100, func(int) bool { return false })
+		l.EndWarmUp(nil)
+		now := sendWrites(l, healed, 200, fails)
+		for i := range 20_000 {
+			now = sendWrites(l, now, 1, fails)
+			if _, falters := l.Faltering("n2", healed); !falters {
+				t.Fatalf("with a share of %v failing, n2 counts as recovered after %d requests", share, i)
+			}
 		}
+	}
+}
+
+// A system that always fails a quarter of its requests may have failed none in a short warm-up.
+func TestAShortWarmUpNeedsAHigherShare(t *testing.T) {
+	if short, long := clearlyMore(0, 10), clearlyMore(0, 500); short < 0.4 || long != leastUnrecovered {
+		t.Errorf("got limits of %.2f and %.2f", short, long)
 	}
 }

@@ -21,14 +21,19 @@ type Lapse struct {
 	Status
 	// NeverDemoted reports whether the scope is the updates of a node that cannot have been a primary.
 	NeverDemoted bool
-	// Falters is since when the node has failed most of these requests, although it has served some. It is zero otherwise.
+	// Falters is since when the node has failed many of these requests, although it has served some. It is zero otherwise.
 	Falters time.Duration
 	// Intermittent reports whether its answers and failures have alternated. A node that has just come back may falter without that.
 	Intermittent bool
+	// Erratic reports whether they have done so more often than a series of faults would explain.
+	Erratic bool
 }
 
 // HealthMode is the Mode of an Unserved event about a node whose health check fails, or whose ports stay closed.
 const HealthMode = "health"
+
+// ClosedPorts is the Detail of such an event if the node has no health check.
+const ClosedPorts = "it accepts no connections"
 
 // IsPartOfNode reports whether the scope is the reads or the updates of one node.
 func (s Scope) IsPartOfNode() bool { return s.Node != "" && s.Group != Any && s.Kind == "" }

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
+
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
@@ -167,13 +169,13 @@ func TestSilences(t *testing.T) {
 
 func TestShares(t *testing.T) {
 	for name, c := range map[string]struct {
-		fails                 func(request int) bool
-		unrecovered, degraded bool
+		fails                   func(request int) bool
+		unrecovered, alternated bool
 	}{
 		"none fail":           {func(int) bool { return false }, false, false},
-		"one in two":          {func(i int) bool { return i%2 == 0 }, false, true},
+		"one in two":          {func(i int) bool { return i%2 == 0 }, true, true},
 		"nine in ten":         {func(i int) bool { return i%10 != 0 }, true, true},
-		"an outage that ends": {func(i int) bool { return i < 70 }, false, false},
+		"an outage that ends": {func(i int) bool { return i < 70 }, true, false},
 	} {
 		run := newRun(6*time.Second, func(at time.Duration) []history.Operation {
 			if at >= time.Second && c.fails(int(at/(50*ms))) {
@@ -181,8 +183,9 @@ func TestShares(t *testing.T) {
 			}
 			return []history.Operation{operation(at, "n1", history.Write, ok)}
 		})
+		run.Manifest.Defaults = defaults.All()
 		shares := SharesOf(run, seconds(1, 6))
-		if len(shares) != 1 || shares[0].Unrecovered() != c.unrecovered || shares[0].Degraded() != c.degraded {
+		if len(shares) != 1 || shares[0].Unrecovered() != c.unrecovered || shares[0].Alternated() != c.alternated {
 			t.Errorf("%s: got %+v", name, shares)
 		}
 	}

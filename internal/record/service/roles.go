@@ -12,11 +12,20 @@ import (
 // nodes like it accepted them.
 type roles struct {
 	replies  map[roleReply]bool
-	kinds    map[Scope]bool  // that some node did not serve
-	peers    map[string]bool // the nodes that have no primary among them
-	reliable map[Scope]bool  // the groups of which a node served nearly all requests
+	kinds    map[Scope]bool   // that some node did not serve
+	peers    map[string]bool  // the nodes that have no primary among them
+	reliable map[Scope]bool   // the groups of which a node served nearly all requests
+	samples  map[Scope]sample // the requests of those, at all such nodes together
 
 	leaderOnly bool
+}
+
+type sample struct{ failures, requests int }
+
+// failureLimit returns the share of a reliable scope's requests that is clearly more than failed before the faults.
+func (r roles) failureLimit(s Scope) float64 {
+	s.Node = ""
+	return clearlyMore(r.samples[s].failures, r.samples[s].requests)
 }
 
 // isReliable reports whether nearly all of a scope's requests were served before the faults.
@@ -51,13 +60,18 @@ func (l *Ledger) EndWarmUp(declared map[string]string) {
 	defer l.mu.Unlock()
 	l.roles = roles{
 		replies: map[roleReply]bool{}, kinds: map[Scope]bool{}, peers: map[string]bool{}, reliable: map[Scope]bool{},
-		leaderOnly: l.leaderOnly,
+		samples: map[Scope]sample{}, leaderOnly: l.leaderOnly,
 	}
 	for scope, e := range l.entries {
 		isLoad := scope.Group == Runs && scope.Node == ""
 		isNode := scope.Group != Runs && scope.Node != ""
 		if (isLoad || isNode) && e.steadiness.isReliable(scope) {
 			l.roles.reliable[l.roles.pooled(scope)] = true
+			scope.Node = ""
+			all := l.roles.samples[scope]
+			all.failures += e.steadiness.failures
+			all.requests += e.steadiness.failures + e.steadiness.answers
+			l.roles.samples[scope] = all
 		}
 	}
 	for _, kind := range l.kinds {

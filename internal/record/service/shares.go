@@ -2,7 +2,10 @@ package service
 
 import (
 	"cmp"
+	"math"
 	"slices"
+
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -10,14 +13,26 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
-// The shares of failed requests from which a node that was reliable has not recovered, and from which it deserves a
-// warning. They leave a margin for chance below nine in ten and one in two.
 const (
-	unrecoveredShare = 0.85
-	degradedShare    = 1.0 / 3
+	// A node that was reliable has not recovered if it fails a share of its requests between these two, which depends on how
+	// much was seen of it before the faults.
+	leastUnrecovered = 0.2
+	nearlyAll        = 0.85
+	// awaitedShare is the part of that share from which the harness waits, so that chance does not end the wait.
+	awaitedShare = 2.0 / 3
 	// fewestForShare is the number of requests that a share needs.
 	fewestForShare = 20
 )
+
+// clearlyMore returns a share of failures that is clearly higher than the one of a sample. It is the upper end of a wide
+// Wilson score interval, with a margin.
+func clearlyMore(failures, requests int) float64 {
+	const z, margin = 2.5, 0.05
+	n := float64(max(requests, 1))
+	seen := float64(failures) / n
+	upper := (seen + z*z/(2*n) + z*math.Sqrt(seen*(1-seen)/n+z*z/(4*n*n))) / (1 + z*z/n)
+	return min(max(upper+margin, leastUnrecovered), nearlyAll)
+}
 
 // A Share counts the requests of one group at one node during a span.
 type Share struct {
@@ -29,21 +44,18 @@ type Share struct {
 	// Error is that of the last failure, which is the request with the number lastFailure.
 	Error       string
 	lastFailure int
+	limit       float64 // of the failed share
 }
 
 // Failed returns the share of the requests that failed, from 0 to 1.
 func (s Share) Failed() float64 { return float64(s.Failures) / float64(max(s.Requests, 1)) }
 
-// Unrecovered reports whether nearly all requests failed.
-func (s Share) Unrecovered() bool {
-	return s.Requests >= fewestForShare && s.Failed() >= unrecoveredShare
-}
+// Unrecovered reports whether clearly more requests failed than before the faults.
+func (s Share) Unrecovered() bool { return s.Requests >= fewestForShare && s.Failed() >= s.limit }
 
-// Degraded reports whether many requests failed, and answers and failures alternated until the end, unlike in an outage that
-// began or ended.
-func (s Share) Degraded() bool {
-	alternated := s.Comebacks >= minComebacks && s.Requests-s.lastFailure < steadyStreak
-	return s.Requests >= fewestForShare && alternated && s.Failed() >= degradedShare
+// Alternated reports whether answers and failures did so until the end, unlike in an outage that began or ended.
+func (s Share) Alternated() bool {
+	return s.Comebacks >= minComebacks && s.Requests-s.lastFailure < steadyStreak
 }
 
 // SharesOf returns the share of each group at each node that served nearly all of its requests before the faults.
@@ -59,7 +71,10 @@ func SharesOf(run *history.Run, span Span) (all []Share) {
 		request, scopes := steadyScopesOf(o, run.Manifest)
 		for _, scope := range xslices.Filter(scopes, ledger.roles.isReliable) {
 			if shares[scope] == nil {
-				shares[scope] = &Share{Scope: scope, Span: span}
+				shares[scope] = &Share{Scope: scope, Span: span, limit: nearlyAll}
+				if run.Manifest.Defaults.Has(defaults.ComesBack) {
+					shares[scope].limit = ledger.roles.failureLimit(scope)
+				}
 			}
 			shares[scope].add(o, request)
 		}
