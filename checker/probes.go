@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/internal/base/plural"
+
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -42,9 +44,8 @@ func (r *Result) checkProbes(run *history.Run) {
 		r.Assertions = append(r.Assertions, counts.Assertion{Kind: a.Kind, Name: a.Name, Held: a.Held, Failed: a.Failed})
 		switch {
 		case a.Kind != history.Always || a.Failed == 0:
-		case (a.Location != "" || a.Unlocated) && slices.ContainsFunc(run.Events, func(e history.Event) bool { return e.Type == history.Inject && e.Of().Exits }):
-			// Servers use the SDK to assert that their disk works.
-			r.Notes = append(r.Notes, failedAssertion(run, a).Sentence+" That is no violation, because a disk had errors or was damaged in this run.")
+		case trial.ExcusesAssertion(run, a):
+			r.Notes = append(r.Notes, fmt.Sprintf("The assertion %q reported the disk fault of %s.", a.Name, a.Node))
 		default:
 			found.Violations = append(found.Violations, failedAssertion(run, a))
 		}
@@ -58,6 +59,9 @@ func (r *Result) checkProbes(run *history.Run) {
 func failedAssertion(run *history.Run, a history.Assertion) anomaly.Violation {
 	v := anomaly.Violation{Anomaly: anomaly.AssertionFailed, Sentence: fmt.Sprintf("The assertion %q failed on %s", a.Name, a.Node)}
 	v.Identity = identity.OfAssertion(a.Name).String()
+	if len(a.OtherNodes) > 0 {
+		v.Sentence += " (and on " + plural.And(a.OtherNodes) + ")"
+	}
 	if a.Location != "" && !strings.HasSuffix(a.Location, ":0") { // as 0.3.0 recorded an unknown one
 		v.Sentence += " at " + sentence.OneLine(a.Location)
 	}

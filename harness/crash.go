@@ -8,6 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
+
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
@@ -98,6 +101,13 @@ func (w *watch) crashed(node cluster.Node, status string) {
 	}
 	event := history.Event{Type: history.Crash, Nodes: []string{node}, Role: w.trial.layout.Roles[node], Detail: status}
 	event.Reason = stacks.WithoutArguments(strings.Join(told, "\n"))
+	quoted := words[:len(told)]
+	if w.trial.harmsDisks(context.Background()) {
+		if count := w.logs.DiskErrors(node); count > 0 {
+			event.Activity = &history.Activity{Counts: map[history.Counter]int64{marks.DiskErrors: int64(count)}}
+		}
+		quoted = xslices.Filter(quoted, isAboutCrash) // The exit may be allowed, and must not hide a line that the target forbids.
+	}
 	w.supervise(&event)
 	if layout := w.trial.layout; layout.IsDependency(node) && !layout.IsDriver(node) && !mayBeAllowed(event) {
 		last := w.trial.secrets.Mask(strings.Join(append([]string{status}, told...), " | "))
@@ -109,7 +119,7 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		w.announceRestart(node, status)
 	} else {
 		w.crashes++
-		w.quoted[node] = append(w.quoted[node], words[:len(told)]...)
+		w.quoted[node] = append(w.quoted[node], quoted...)
 		w.trial.tell("%s exited unexpectedly: %s", node, strings.Join(append([]string{status}, told...), " | "))
 	}
 	if w.record == nil {

@@ -3,6 +3,7 @@ package harness
 import (
 	"path/filepath"
 	"regexp"
+	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
@@ -16,6 +17,11 @@ var DefaultLogPatterns = []*regexp.Regexp{
 	regexp.MustCompile(`\bfatal error: `),
 	regexp.MustCompile(`\bDATA RACE\b`),
 	regexp.MustCompile(`\bSIGSEGV\b`),
+}
+
+// isAboutCrash reports whether a line matches one of the DefaultLogPatterns.
+func isAboutCrash(line string) bool {
+	return slices.ContainsFunc(DefaultLogPatterns, func(pattern *regexp.Regexp) bool { return pattern.MatchString(line) })
 }
 
 // logsIn returns the nodes' logs in a run directory.

@@ -37,7 +37,8 @@ func (w *watch) supervise(crash *history.Event) {
 	switch {
 	case identity.IsAbnormal(crash.Detail, crash.Reason), len(needs) == 0 && w.trial.layout.IsDependency(node):
 	case w.supervisor.Restart(node, crash.Detail):
-		crash.Mode, crash.Needs = marks.Restarted, needs
+		crash.Mode = marks.Restarted
+		crash.Needs = xslices.Distinct(slices.Concat(needs, w.ownGroup(node)))
 		return
 	case w.supervisor.Exhausted(node):
 		crash.Mode = marks.Exhausted
@@ -45,6 +46,12 @@ func (w *watch) supervise(crash *history.Event) {
 		crash.Mode, crash.Needs = marks.Unsupervised, needs
 	}
 	w.supervisor.Abandon(node)
+}
+
+// ownGroup returns a node under test and its peers. A fault of any may make it exit, as when a leader loses its majority.
+func (w *watch) ownGroup(node cluster.Node) []cluster.Node {
+	layout := w.trial.layout
+	return layout.Tested(layout.GroupOf(node, w.members.All()).Nodes)
 }
 
 // announceRestart reports a node's first supervised exit. The caller holds w.mu.

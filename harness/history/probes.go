@@ -129,6 +129,8 @@ type Assertion struct {
 	// Node and Details are from the first line found that reports an Always as false.
 	Node    string `json:"node,omitempty"`
 	Details string `json:"details,omitempty"`
+	// OtherNodes have reported it as false too.
+	OtherNodes []string `json:"other_nodes,omitempty"`
 	// Location is the file and line, or else the function, of an assertion of an Antithesis SDK, and empty for others.
 	Location string `json:"location,omitempty"`
 	// Unlocated marks an assertion of an Antithesis SDK that gave no Location.

@@ -63,7 +63,8 @@ func (x exits) violations(run *history.Run, name anomaly.Name, crashes []history
 		if e.Reason != "" {
 			text += "; " + quoteLog(e.Reason)
 		}
-		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: strings.TrimRight(text, ".") + "." + x.advice(run, e), Circumstances: faults, Node: node, Identity: crashID(run, e).String()})
+		text = strings.TrimRight(text, ".") + "." + x.advice(run, e) + narrowAdvice(run, e, name)
+		all = append(all, anomaly.Violation{Anomaly: name, Time: e.Time, Sentence: text, Circumstances: faults, Node: node, Identity: crashID(run, e).String()})
 	}
 	return all
 }
@@ -96,22 +97,6 @@ func quoteLog(lines string) string {
 	return "its log ends with: " + sentence.OneLine(lines[last:]) + "; before that: " + sentence.OneLine(lines[:last])
 }
 
-// excused: a fault was in force with which the node may rightly end, such as a kill of
-// some of its processes, and say why. A data race is no fault's doing.
-func excused(run *history.Run, e history.Event) bool {
-	if e.Type == history.Logged && strings.Contains(e.Reason, "DATA RACE") {
-		return false
-	}
-	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, e.Time), func(f incident.Incident) bool {
-		family := f.Of()
-		meanwhile := !f.Over()
-		if e.Type == history.Logged { // nobody knows when, but since when the node had run
-			meanwhile = e.Took == 0 || !f.Before(e.Time-e.Took)
-		}
-		return (stays(f) || meanwhile) && (family.Exits || family.Ends && f.Processes != "") && slices.Contains(f.Nodes, e.Nodes[0])
-	})
-}
-
 // stays: what the fault did to its nodes' files is not undone.
 func stays(f incident.Incident) bool { return rowof.Family(f.Of()).Damages() }
 
@@ -120,9 +105,13 @@ func forbiddenLines(run *history.Run) []anomaly.Violation {
 	var all []anomaly.Violation
 	for _, e := range run.Events {
 		if e.Type == history.Logged && len(e.Nodes) > 0 && !excused(run, e) {
+			advice := narrowAdvice(run, e, anomaly.LogPattern)
+			if advice != "" {
+				advice = "." + advice
+			}
 			all = append(all, anomaly.Violation{
 				Anomaly: anomaly.LogPattern, Time: e.Time, Node: e.Nodes[0], Identity: identity.OfLine(e.Reason).String(),
-				Sentence: fmt.Sprintf("%s logged a line that matches a forbidden pattern, in %s: %s", e.Nodes[0], e.Detail, sentence.OneLine(e.Reason)),
+				Sentence: fmt.Sprintf("%s logged a line that matches a forbidden pattern, in %s: %s", e.Nodes[0], e.Detail, sentence.OneLine(e.Reason)) + advice,
 			})
 		}
 	}

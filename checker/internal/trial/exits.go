@@ -1,6 +1,8 @@
 package trial
 
 import (
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
+
 	"cmp"
 	"fmt"
 	"math"
@@ -29,8 +31,8 @@ const (
 	idleNotice = 30 * time.Second
 )
 
-// exits are the crash events of a run, by what they mean. Those of supervised nodes are allowed, and left out, while a service
-// that they depend on is faulted, unreachable or recovering.
+// exits are the crash events of a run, by what they mean. Those of supervised nodes are allowed, and left out, while they, a peer
+// or a service that they depend on is faulted, unreachable or recovering.
 type exits struct {
 	avoidable []history.Event // the crashes that a restart policy would have allowed
 	looping   []history.Event // They continued a row of allowed exits beyond the recovery timeout.
@@ -40,24 +42,27 @@ type exits struct {
 
 func exitsOf(run *history.Run) (all exits) {
 	record := sync.OnceValue(func() *service.Record { return service.Of(run) })
-	disturbances, lastAllowed := map[string][]service.Span{}, map[string]time.Duration{}
+	lastAllowed := map[string]time.Duration{}
+	disturbances := map[string][]service.Span{} // by a node and its needs, which are more in the final restart
+	calmFor := func(e history.Event, needs []string) time.Duration {
+		key := fmt.Sprint(e.Nodes, needs)
+		if _, known := disturbances[key]; !known && len(needs) > 0 {
+			disturbances[key] = calm.Disturbances(run, e.Nodes[0], needs)
+		}
+		return sinceLast(disturbances[key], e.Time)
+	}
 	for _, e := range eventsOf(run, history.Crash) {
 		if len(e.Nodes) == 0 || excused(run, e) {
 			continue
 		}
 		node := e.Nodes[0]
-		dependency := fmt.Sprint(node, e.Needs) // In the final restart, a node needs more.
-		if _, known := disturbances[dependency]; !known && len(e.Needs) > 0 {
-			disturbances[dependency] = calm.Disturbances(run, node, e.Needs)
-		}
-		began := xslices.Filter(disturbances[dependency], func(s service.Span) bool { return s.From <= e.Time && len(e.Needs) > 0 })
-		var undisturbed time.Duration // by the time of the exit
-		explained := len(began) > 0
+		undisturbed := calmFor(e, e.Needs) // by the time of the exit
+		explained := undisturbed != history.Never
 		if explained {
-			undisturbed = max(e.Time-slices.Max(xslices.Map(began, func(s service.Span) time.Duration { return s.To })), 0)
 			inRow := lastAllowed[node] > 0 && e.Time-lastAllowed[node] < runpolicy.Stable+runpolicy.Backoff(math.MaxInt)
 			recovered := record().Requests(opclass.Updates, []string{node}, service.Span{From: e.Time - undisturbed + busyNotice, To: e.Time}).Served()
-			explained = !recovered && (inRow || undisturbed <= idleNotice)
+			noticedLate := calmFor(e, servicesOf(run, e)) <= idleNotice
+			explained = !recovered && (inRow || undisturbed <= busyNotice || noticedLate)
 		}
 		allowed := explained && e.Mode == marks.Restarted
 		switch {
@@ -76,11 +81,31 @@ func exitsOf(run *history.Run) (all exits) {
 	return all
 }
 
+// sinceLast returns how long ago the disturbances ended that had begun by a time, or history.Never if none had.
+func sinceLast(disturbances []service.Span, at time.Duration) time.Duration {
+	since := history.Never
+	for _, span := range disturbances {
+		if span.From <= at {
+			since = min(since, max(at-span.To, 0))
+		}
+	}
+	return since
+}
+
+// servicesOf returns the nodes that an exited one needs, apart from its own group. It notices the faults of that promptly.
+func servicesOf(run *history.Run, exit history.Event) []string {
+	if !run.Manifest.Defaults.Has(defaults.NarrowExcuses) {
+		return exit.Needs
+	}
+	layout := topology.Of(run.Manifest)
+	return xslices.Filter(exit.Needs, func(other string) bool { return !layout.Together(exit.Nodes[0], other) })
+}
+
 // advice returns a sentence after a space on how a crash relates to restart policies, or "".
 func (x exits) advice(run *history.Run, crash history.Event) string {
 	switch {
 	case crash.Mode == marks.Restarted:
-		return " Its restart policy does not allow this exit, because no service that it depends on was faulted, unreachable or recovering."
+		return " Its restart policy does not allow this exit, because neither it, a peer nor a service that it depends on was faulted, unreachable or recovering."
 	case !slices.ContainsFunc(x.avoidable, func(e history.Event) bool { return e.Time == crash.Time }):
 		return ""
 	case run.Manifest.File != "":

@@ -110,6 +110,9 @@ func (t *Tally) add(node string, k key, holds bool, details string) *history.Ass
 		if violation && a.Failed == 1 {
 			a.Node, a.Details, t.failed = node, details, true
 		}
+		if violation && node != a.Node && !slices.Contains(a.OtherNodes, node) {
+			a.OtherNodes = append(a.OtherNodes, node)
+		}
 	}
 	return a
 }

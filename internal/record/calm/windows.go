@@ -163,8 +163,13 @@ func OfNode(run *history.Run, node string) []Window {
 // that is paused reaches none.
 func Disturbances(run *history.Run, node string, needs []string) (spans []service.Span) {
 	needed := func(other string) bool { return slices.Contains(needs, other) }
+	layout := topology.Of(run.Manifest)
 	used := func(l history.Link) bool { return (needed(l.From) || l.From == node) && (needed(l.To) || l.To == node) }
 	hit := func(f incident.Incident) []string {
+		exitInGroup := f.Type == history.Crash && f.Mode == marks.Restarted && needed(node) && layout.Together(node, f.Nodes[0])
+		if exitInGroup { // It must not excuse itself, or the next one.
+			return nil
+		}
 		paused := f.Of().Away && !f.Of().Ends && slices.Contains(f.Nodes, node)
 		if paused || slices.ContainsFunc(f.Directed(), used) || len(f.Links) == 0 && slices.ContainsFunc(f.Nodes, needed) {
 			return needs
