@@ -20,11 +20,12 @@ func (r *Result) checkSharedTerms(run *history.Run) {
 	if slices.ContainsFunc(r.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.ElectionSafety }) {
 		return
 	}
-	violations, warnings := trial.CheckSharedTerms(run)
-	r.Notes = append(r.Notes, warnings...)
-	if len(violations) > 0 {
+	found := trial.CheckSharedTerms(run)
+	r.leave(found.Gaps...)
+	r.Notes = append(r.Notes, found.Notes...)
+	if len(found.Violations) > 0 {
 		r.Verdict = Invalid
-		r.Violations = append(r.Violations, violations...)
+		r.Violations = append(r.Violations, found.Violations...)
 	}
 }
 

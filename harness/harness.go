@@ -196,8 +196,11 @@ type Target struct {
 	// nil, faults aim at the leader of a random shard.
 	Leaderships func(context.Context, cluster.Cluster) ([]Leadership, error)
 	// NoFailover declares that no node takes over from another: the system has no leader, or a fixed
-	// one. The schedule then never waits for a failover.
+	// one. The schedule then never waits for a failover, and the checker requires none.
 	NoFailover bool
+	// VolatileTerm declares that a restart may make a node forget its term. That allows a lower term, or a second leader in
+	// one term, only after a restart.
+	VolatileTerm bool
 	// LeaderOnly declares that only the leader serves clients, and that other nodes refuse requests.
 	// The harness then moves clients from node to node until they find the leader. Open must still
 	// return a client that stays on the given node.

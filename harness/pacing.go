@@ -25,6 +25,7 @@ type faultPacer struct {
 	measured        *measurements
 	recoveryTimeout func() time.Duration // nil if the user has limited the waits
 	leaders         *leaderQuery         // nil if the system has no leader
+	rivals          leading.Rivals
 	recovery        *recovery.Waiter
 	current         atomic.Pointer[pacing.Pacer] // nil before the faults phase
 }
@@ -60,11 +61,13 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) 
 	})
 	if p.leaders != nil {
 		pacer.Leaders(0, 0, p.leaders.healthy)
-		rivals := leading.Rivals{Together: p.trial.layout.Together, Recorder: p.load.Recorder}
+		p.rivals.Together = p.trial.layout.Together
+		p.rivals.Recorder = p.load.Recorder
+		p.rivals.ComparesTerms = p.trial.Target.Leaderships != nil && len(p.leaders.healthy) > 0 && !p.rivals.Has(p.leaders.healthy)
 		p.leaders.answered = func(took time.Duration, claims []pacing.Leadership) []pacing.Leadership {
 			now := p.load.Recorder.Now()
 			if p.trial.Target.Leaderships != nil || !p.trial.Target.listsLeaders() { // Leaders may list those of several shards.
-				rivals.Note(claims)
+				p.rivals.Note(claims)
 			}
 			p.recordAll(pacer.Leaders(now-took, now, claims))
 			return pacer.WithoutDeposed(claims)
@@ -161,7 +164,8 @@ func (p *faultPacer) recordFault(ctx context.Context, event history.Event, polli
 	}
 	p.load.Note(event)
 	if event.Type == history.Inject && pacer.Injected(p.load.Recorder.Now(), event, p.peers(event)) && p.leaders != nil {
-		polling.Go(func() { pollLeaders(ctx, p.leaders, func() bool { return pacer.AwaitsLeader(event.Fault) }) })
+		wanted := func() bool { return pacer.AwaitsLeader(event.Fault) || p.rivals.InDoubt() }
+		polling.Go(func() { pollLeaders(ctx, p.leaders, wanted) })
 	}
 }
 

@@ -37,7 +37,7 @@ type Probe struct {
 	Interval time.Duration
 	// DurableTerm promises that a node reports a term only after syncing it to disk. The term
 	// must then not decrease over a restart either, unless a fault damaged or wiped the node's files.
-	// Two nodes that log the target's Elected line for one term then fail the trial, instead of causing a warning.
+	// Without it, that holds only for a term in which the node led or acknowledged an update; see Target.VolatileTerm.
 	DurableTerm bool
 	// MaxLag is how many entries a replica of an idle cluster may stay behind. Set it if
 	// followers learn of a commit only with a later write.

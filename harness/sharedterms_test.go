@@ -32,18 +32,18 @@ func TestTwoNodesLogOneTerm(t *testing.T) {
 		groups        map[cluster.Node]string
 		roles         []harness.Role
 		anomaly       anomaly.Name
-		warns         bool
+		doubtful      bool
 	}{
 		"same term":            {pattern: term, line: "a: won 1", anomaly: violated},
 		"in hexadecimal":       {pattern: term, line: "a: won 0x1", anomaly: violated},
-		"terms are in memory":  {pattern: term, line: "a: won 1", volatile: true, warns: true},
+		"volatile, no restart": {pattern: term, line: "a: won 1", volatile: true, anomaly: violated},
 		"next term":            {pattern: term, line: "a: won 2\na: won 2"},
-		"a node leads twice":   {pattern: term, line: "a: won 1\na: won 1", warns: true},
+		"a node leads twice":   {pattern: term, line: "a: won 1\na: won 1", doubtful: true},
 		"another logger":       {pattern: term, line: "b: won 1"},
 		"only the times vary":  {pattern: term, line: "10:42 n2 a: won 1", anomaly: violated},
 		"a full timestamp":     {pattern: term, line: "2027-01-04T10:42:07.123+01:00 10.0.0.2:7000 a: won 1 1.5ms", anomaly: violated},
-		"a numbered group":     {pattern: term, line: "group1 a: won 1", warns: true},
-		"another number":       {pattern: term, line: "2 a: won 1", warns: true},
+		"a numbered group":     {pattern: term, line: "group1 a: won 1", doubtful: true},
+		"another number":       {pattern: term, line: "2 a: won 1", doubtful: true},
 		"no term group":        {pattern: `won`, line: "a: won 1"},
 		"group is no number":   {pattern: `(won)`, line: "a: won 1"},
 		"only a shard group":   {pattern: `won (?P<shard>\w+)`, line: "a: won 1"},
@@ -63,7 +63,7 @@ func TestTwoNodesLogOneTerm(t *testing.T) {
 					}}
 					trial.Target.Roles = test.roles
 					trial.Target.Elected = regexp.MustCompile(test.pattern)
-					trial.Target.Probe.DurableTerm = !test.volatile
+					trial.Target.VolatileTerm = test.volatile
 					trial.Target.Probe.Read = func(_ context.Context, _ cluster.Cluster, node cluster.Node) (harness.NodeState, error) {
 						return harness.NodeState{Term: 2, Group: test.groups[node]}, nil
 					}
@@ -73,9 +73,10 @@ func TestTwoNodesLogOneTerm(t *testing.T) {
 					t.Fatal(err)
 				}
 				for _, result := range []checker.Result{result, checkStored(t, stored)} {
-					wantOutcome(t, result, test.anomaly, "")
-					if strings.Contains(strings.Join(result.Notes, " "), "elected leader for term 1") != test.warns {
-						t.Errorf("got the warnings %q", result.Notes)
+					if !test.doubtful {
+						wantOutcome(t, result, test.anomaly, "")
+					} else if result.AsClaimed != checker.Undecided || !strings.Contains(result.Why(), "elected leader for term 1") {
+						t.Errorf("got %s: %s", result.AsClaimed, result.Why())
 					}
 				}
 

@@ -27,7 +27,7 @@ type Probe struct {
 	Read func(ctx context.Context, address string) (NodeState, error)
 	// Interval is the time between samples. The default is 500 ms.
 	Interval time.Duration
-	// DurableTerm promises that a term does not decrease over a restart either.
+	// DurableTerm promises that no term decreases over a restart, even if the node neither led nor acknowledged an update in it.
 	DurableTerm bool
 	// MaxLag is how many entries a replica of an idle cluster may stay behind.
 	MaxLag uint64

@@ -71,7 +71,7 @@ func (s System) settingsOfTarget() harness.Target {
 	return harness.Target{
 		Name: s.name(), Ports: s.Ports, Services: cluster.Services{HostNames: s.HostNames},
 		Program: s.program, Open: s.open, StartRestarts: s.StartRestarts,
-		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover,
+		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, VolatileTerm: s.VolatileTerm,
 		NoCASOfMissingKeys: s.NoCASOfMissingKeys, TombstoneLifetime: s.TombstoneLifetime,
 		Defaults: harness.Defaults{
 			Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts,

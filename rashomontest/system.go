@@ -98,6 +98,9 @@ type System struct {
 	LeaderOnly bool
 	// NoFailover declares that no node takes over from another, so that no failover is awaited or required.
 	NoFailover bool
+	// VolatileTerm declares that a restart may make a node forget its term. That allows a lower term, or a second leader in
+	// one term, only after a restart.
+	VolatileTerm bool
 
 	// Model, if not nil, replaces the built-in workloads by a model of your own; see [Porcupine]. The client then needs
 	// no particular methods. Violations of a model have the anomaly "disorder".

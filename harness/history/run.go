@@ -42,6 +42,8 @@ type Manifest struct {
 	// and that only the leader serves clients.
 	NoFailover bool `json:"no_failover,omitempty"`
 	LeaderOnly bool `json:"leader_only,omitempty"`
+	// VolatileTerm is its declaration that a restart may make a node forget its term.
+	VolatileTerm bool `json:"volatile_term,omitempty"`
 
 	Nodes []string `json:"nodes"`
 	// Roles are those of the nodes; none if all are alike.

@@ -82,6 +82,7 @@ type file struct {
 	Leader          inquiry           `json:"leader,omitempty" jsonschema:"step that asks a node whether it is the leader (answer ok, ok TERM, ok SHARD=TERM for each of its shards, or no), or client to ask the client program"`
 	Downgrade       *bool             `json:"downgrade,omitempty" jsonschema:"false if nodes cannot return to the old version once all have run the new one (default: true)"`
 	Failover        *bool             `json:"failover,omitempty" jsonschema:"false if no node takes over from another, so that no failover is awaited or required (default: true)"`
+	DurableTerm     *bool             `json:"durable_term,omitempty" jsonschema:"false if a restart may make a node forget a term in which it led or acknowledged an update (default: true)"`
 	Tombstones      duration          `json:"tombstone-lifetime,omitempty" jsonschema:"how long the system remembers a delete, such as 10m; hunts keep no node away for longer (default: for ever)"`
 	LeaderOnly      bool              `json:"leader-only,omitempty" jsonschema:"whether only the leader serves clients; the harness then moves clients from node to node until they find it"`
 	Members         *members          `json:"members,omitempty" jsonschema:"steps that add, remove and list cluster members"`

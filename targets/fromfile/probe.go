@@ -17,7 +17,7 @@ import (
 type probe struct {
 	Steps       []step   `json:"steps" jsonschema:"steps that ask a node for its own state; each answers ok followed by any of term=N, leader=true|false, applied=N, hash=TEXT and group=NAME"`
 	Interval    duration `json:"interval,omitempty" jsonschema:"time between samples (default: 500ms)"`
-	DurableTerm bool     `json:"durable_term,omitempty" jsonschema:"whether a node reports a term only after syncing it, so that it must not decrease over a restart, and no two nodes may log logs.elected for one term"`
+	DurableTerm *bool    `json:"durable_term,omitempty" jsonschema:"true if a node reports a term only after syncing it, so that none may decrease over a restart; false is the same as at the top of the file"`
 	MaxLag      uint64   `json:"max_lag,omitempty" jsonschema:"number of entries that a replica of an idle cluster may stay behind (default: 0)"`
 }
 
@@ -42,7 +42,8 @@ func (s *system) probe() harness.Probe {
 	if s.Probe == nil {
 		return harness.Probe{}
 	}
-	return harness.Probe{Read: s.readState, Interval: time.Duration(s.Probe.Interval), DurableTerm: s.Probe.DurableTerm, MaxLag: s.Probe.MaxLag}
+	durable := s.Probe.DurableTerm != nil && *s.Probe.DurableTerm
+	return harness.Probe{Read: s.readState, Interval: time.Duration(s.Probe.Interval), DurableTerm: durable, MaxLag: s.Probe.MaxLag}
 }
 
 func (s *system) readState(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.NodeState, error) {

@@ -74,7 +74,8 @@ func (s *system) settingsOfTarget() harness.Target {
 	if f.StartRestarts != nil {
 		target.StartRestarts = cmp.Or(*f.StartRestarts, -1)
 	}
-	target.NoFailover = f.Failover != nil && !*f.Failover
+	target.NoFailover = isFalse(f.Failover)
+	target.VolatileTerm = isFalse(f.DurableTerm) || f.Probe != nil && isFalse(f.Probe.DurableTerm)
 	target.Probe = s.probe()
 	target.Sometimes = f.Logs.sometimes()
 	target.NoCASOfMissingKeys = f.CASMissingKeys != nil && !*f.CASMissingKeys
@@ -227,3 +228,6 @@ func (s *system) direct(c cluster.Cluster, node cluster.Node) *direct {
 	d.life, d.end = context.WithCancel(context.Background())
 	return d
 }
+
+// isFalse reports whether an optional key is there, and is false.
+func isFalse(value *bool) bool { return value != nil && !*value }

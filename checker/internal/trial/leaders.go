@@ -32,13 +32,13 @@ func unled(run *history.Run) (violations []anomaly.Violation, gaps []string) {
 	}
 }
 
-// rivals warns of several leaders that the claim does not forbid.
+// rivals notes a deposed leader that had not noticed, unless a guarantee checks that.
 func rivals(run *history.Run) []string {
 	if policy.Of(run.Manifest.Claim).Needs(guarantee.Leaders) {
 		return nil
 	}
 	return xslices.Map(eventsOf(run, leadership.RivalsEvent), func(e history.Event) string {
-		return fmt.Sprintf(`%s both said that they led at %s. To fail on that, claim "one leader", or allow a handover with "one leader within 5s".`,
+		return fmt.Sprintf(`%s both said that they led at %s, as a deposed leader may. The claim "one leader within 5s" limits that.`,
 			strings.Join(e.Nodes, " and "), sentence.Seconds(e.Time))
 	})
 }

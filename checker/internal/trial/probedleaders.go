@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -75,7 +76,10 @@ func (c *probeCheck) checkLeaders() (terms int) {
 	for _, key := range order {
 		certain := xslices.Filter(byTerm[key], func(r *reign) bool { return !r.mayHaveOldTerm() })
 		if first, second, found := rivalsIn(certain); found {
-			c.report(anomaly.ElectionSafety, second.Time, "%s.", bothLed(first, second))
+			restarted := restartedBefore(c.run, second.Node, second.Time) || restartedAtEnd(c.run, second.Time)
+			if !restarted || !c.run.Manifest.VolatileTerm {
+				c.report(anomaly.ElectionSafety, second.Time, "%s.%s", bothLed(first, second), termAdvice(c.run, anomaly.ElectionSafety, restarted))
+			}
 		} else if first, second, found := rivalsIn(byTerm[key]); found {
 			doubt = cmp.Or(doubt, bothLed(first, second))
 		}
@@ -98,4 +102,9 @@ func rivalsIn(reigns []*reign) (first, second history.Sample, found bool) {
 func bothLed(first, second history.Sample) string {
 	return fmt.Sprintf("%s (at %s) and %s (at %s) both reported that they led term %d",
 		first.Node, sentence.Seconds(first.Time), second.Node, sentence.Seconds(second.Time), first.Term)
+}
+
+// restartedAtEnd reports whether the restart of all nodes had begun by a time.
+func restartedAtEnd(run *history.Run, at time.Duration) bool {
+	return slices.ContainsFunc(eventsOf(run, history.Restart), func(e history.Event) bool { return e.Took > 0 && e.Time-e.Took <= at })
 }

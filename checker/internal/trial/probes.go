@@ -40,6 +40,7 @@ func CheckProbes(run *history.Run) ProbeFindings {
 	c := &probeCheck{run: run, samples: grouped(run.Probes.Samples), reported: map[anomaly.Name]int{}}
 	compared := c.checkHashes()
 	c.checkTerms()
+	c.checkUsedTerms()
 	terms := c.checkLeaders()
 	caughtUp := c.checkCatchUp()
 	c.checkMemberViews()
@@ -137,7 +138,7 @@ func (c *probeCheck) checkTerms() {
 		}
 		when, advice := "later", ""
 		if restarted {
-			if !c.run.Probes.DurableTerm || damagedBy(c.run, s.Node, s.Time) || wipedBetween(c.run, s.Node, before.Time, s.Time) {
+			if !c.run.Probes.DurableTerm || c.mayHaveForgotten(before, s) {
 				continue
 			}
 			when = "after a restart"

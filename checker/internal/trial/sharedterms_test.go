@@ -34,7 +34,8 @@ func TestSharedTerms(t *testing.T) {
 			run.Manifest.Roles = test.roles
 			run.Manifest.ServingRoles = []string{"a", "b"}
 		}
-		violations, warnings := CheckSharedTerms(run)
+		found := CheckSharedTerms(run)
+		violations, warnings := found.Violations, found.Notes
 		failed := len(violations) == 1 && len(warnings) == 0
 		warned := len(violations) == 0 && len(warnings) == 1 && strings.Contains(warnings[0], test.warning)
 		if test.warning == "" && !failed || test.warning != "" && !warned {

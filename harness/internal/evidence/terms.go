@@ -1,13 +1,18 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 	"unicode"
+
+	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/world/logs"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -134,12 +139,15 @@ func byProbedGroup(nodes []cluster.Node, samples []history.Sample) (groups [][]c
 
 // sharedTerms returns an event, without a time, for each election that several of the nodes have logged.
 // It names a node once for each line.
-func sharedTerms(logs logwatch.Dir, elected *regexp.Regexp, nodes []cluster.Node) (events []history.Event) {
+func sharedTerms(dir logwatch.Dir, elected *regexp.Regexp, nodes []cluster.Node) (events []history.Event) {
 	winners := map[election][]cluster.Node{}
 	details := map[election][]string{}
+	afterRestart := map[election]bool{}
 	var order []election
 	for _, node := range nodes {
-		_ = logs.Scan(node, func(line []byte) { // SearchLogs reports a log that cannot be read.
+		starts := startTracker{node: node}
+		_ = dir.Scan(node, func(line []byte) { // SearchLogs reports a log that cannot be read.
+			starts.note(line)
 			e, ok := parseElection(elected, line)
 			if !ok || len(winners[e]) == maxWinners {
 				return
@@ -149,8 +157,10 @@ func sharedTerms(logs logwatch.Dir, elected *regexp.Regexp, nodes []cluster.Node
 			}
 			winners[e] = append(winners[e], node)
 			details[e] = append(details[e], e.detailOf(line, node))
+			afterRestart[e] = afterRestart[e] || starts.restarted
 		})
 	}
+	matchesOthers := matchesOthers(order, winners)
 	for _, e := range order {
 		if len(xslices.Distinct(winners[e])) < 2 {
 			continue
@@ -158,8 +168,38 @@ func sharedTerms(logs logwatch.Dir, elected *regexp.Regexp, nodes []cluster.Node
 		event := history.Event{Type: leadership.SharedTermEvent, Nodes: winners[e], Detail: e.String()}
 		if len(xslices.Distinct(details[e])) > 1 {
 			event.Reason = "their lines differ in a number, which may be that of a shard"
+		} else if matchesOthers {
+			event.Reason = leadership.MatchesOthers
+		}
+		if afterRestart[e] {
+			event.Mode = marks.Restarted
 		}
 		events = append(events, event)
 	}
 	return events
+}
+
+// matchesOthers reports whether the pattern seems to match more than the elections of one group: some term has more than two
+// lines, and even the first, which precedes the faults, has several.
+func matchesOthers(all []election, winners map[election][]cluster.Node) bool {
+	if !slices.ContainsFunc(all, func(e election) bool { return len(winners[e]) > 2 }) {
+		return false
+	}
+	first := slices.MinFunc(all, func(a, b election) int { return cmp.Compare(a.term, b.term) })
+	return len(winners[first]) > 1
+}
+
+// A startTracker knows whether the lines of a node's log are those of its first process.
+type startTracker struct {
+	node      cluster.Node
+	first     time.Time
+	restarted bool
+}
+
+func (t *startTracker) note(line []byte) {
+	_, mark := logs.CutMark(string(line), t.node)
+	if started, isStart := logs.StartedAt(mark, t.node); isStart {
+		t.first = cmp.Or(t.first, started)
+		t.restarted = !started.Equal(t.first)
+	}
 }

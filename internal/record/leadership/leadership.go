@@ -19,9 +19,16 @@ const (
 	// RivalsEvent names nodes that led the same shard in two queries, in a trial that does not record spans.
 	RivalsEvent history.EventType = "rival-leaders"
 	// SharedTermEvent names nodes of one group that have all logged their election for the term and shard in its Detail.
-	// It names a node once for each line, and is recorded at the end of the trial.
+	// It names a node once for each line, and is recorded at the end of the trial. Its Reason says why those may be
+	// different elections. Its Mode is marks.Restarted if a line follows a restart of its node, or else [Answered] or empty.
 	SharedTermEvent history.EventType = "shared-term"
 )
+
+// Answered is the Mode of a SharedTermEvent whose nodes have instead claimed the term in the same answers to the leader query.
+const Answered = "answered"
+
+// MatchesOthers is the Reason of a SharedTermEvent if many nodes log each term.
+const MatchesOthers = "more than two lines name one term, so the pattern for elections may also match followers, or several shards"
 
 // MaxSpans limits the spans that a run records.
 const MaxSpans = 100_000

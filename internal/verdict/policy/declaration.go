@@ -22,6 +22,9 @@ var NoFailover = Declaration{File: "failover: false", System: "NoFailover: true"
 // LeaderOnly declares that only the leader serves.
 var LeaderOnly = Declaration{File: "leader-only: true", System: "LeaderOnly: true", Target: "LeaderOnly: true"}
 
+// VolatileTerm declares that a restart may make a node forget its term.
+var VolatileTerm = Declaration{File: "durable_term: false", System: "VolatileTerm: true", Target: "VolatileTerm: true"}
+
 // Allow returns the declaration that accepts an anomaly.
 func Allow(name anomaly.Name) Declaration {
 	field := fmt.Sprintf("Allow: []string{%q}", name)
