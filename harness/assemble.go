@@ -82,6 +82,7 @@ func (r *run) assembleLoad(sessions []*clientload.Session) {
 			}
 			r.load.Calibration.Observe(o)
 			r.pacer.inform(o)
+			r.leases.observe(o)
 		},
 	}
 	if t.hasEpisodes() && t.Rate > 0 {
@@ -101,6 +102,7 @@ func (r *run) assembleLoad(sessions []*clientload.Session) {
 	} else if !t.hasClients() {
 		r.load.Describe = r.drivers.Describe
 	}
+	r.leases = t.newLeaseWatch(r.load)
 	r.pacer.load = r.load
 	r.waits.load = r.load
 	r.course = &course{recorder: r.recorder, load: r.load, logf: t.tell, partial: t.partial}

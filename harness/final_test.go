@@ -454,6 +454,7 @@ func (c unreadableClient) Read(ctx context.Context, key string) (int64, bool, er
 
 func TestFinalReadsContinueAfterAKeyThatNoNodeServes(t *testing.T) {
 	recorded, _ := runLate(t, workloads.Register{KeyLife: 100 * time.Millisecond}, delayed(0), func(trial *harness.Trial) {
+		trial.Timeouts.Recovery = time.Second // The load goes on to new keys while it waits for the failing ones.
 		open := trial.Target.Open
 		trial.Target.Open = func(ctx context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
 			client, err := open(ctx, c, node)

@@ -19,6 +19,7 @@ func (w *workers) followingKeys(worker int, generator Generator) Generator {
 		if postponed != nil {
 			write, read := *postponed, turn.Previous
 			postponed = nil
+			turn.At = turn.Now // The read has taken its turn.
 			if read != nil && (read.Outcome == history.OK || read.Complete-read.Invoke < service.Noticeable) {
 				write.Key = read.Key
 			}

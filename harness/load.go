@@ -25,6 +25,7 @@ type workers struct {
 	workload  Workload            // that makes the operations
 	all       []Worker            // without the observers
 	observers *observer.Observers // nil if there are none
+	leases    *leaseWatch         // nil if the trial awaits no expiry
 	phased    phaseGates
 	unread    settle.Unread
 	ended     time.Duration // when the load stopped
@@ -71,6 +72,7 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 		if plan := t.heartbeat(); w.observers == nil && plan != nil && plan.Registers {
 			generator = w.followingKeys(i, generator)
 		}
+		generator = w.leases.following(generator)
 		generator = markDeferrable(without(w.clients.lacks, generator))
 		l.Generators = append(l.Generators, forLoad(throttled(l, variableRate(w.all[i].Rand, rate, generator))))
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/record/service"
+
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
@@ -67,6 +69,9 @@ func (t *trialPlan) longestForClaim() (longest time.Duration) {
 	waits := t.limits()
 	for _, need := range []guarantee.Needs{guarantee.CalmForBound, guarantee.OldUpdates, guarantee.FaultsApart, guarantee.LongFault} {
 		longest += 2 * waits.Outlasted(need)
+	}
+	if lease := waits.Outlasted(guarantee.LongHolds); lease > 0 {
+		longest += 2*service.ExpiryLimit(lease) + abandonWithin + 2*maxClockDelay // TCP may take as long.
 	}
 	if t.policy.Needs(guarantee.LateEffects | guarantee.Leaders) {
 		longest += 3 * (waits.CatchUp(true) + waits.Outlasted(guarantee.Leaders))

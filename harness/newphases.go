@@ -59,7 +59,7 @@ func (r *run) newRecoveryPhase(stopWatching func()) *recoveryPhase {
 	return &recoveryPhase{
 		length: t.Recovery, hasRoles: len(t.layout.Roles) > 0, wakesLoad: t.idlesDuringSteps(), inspection: t.args.Inspection,
 		course: r.course, load: r.load, waiter: r.recovery, waits: r.waits, watch: r.watch, changer: r.changer,
-		replicas: r.replicas, stopWatching: stopWatching,
+		replicas: r.replicas, leases: r.leases, stopWatching: stopWatching,
 	}
 }
 

@@ -104,7 +104,7 @@ func TestOverloadIsNoOutage(t *testing.T) {
 			recorded, result := run(t, s, func(trial *harness.Trial) {
 				trial.Concurrency, trial.Rate, trial.Duration, trial.Target.Claim.Available = 90, 1000, 8*time.Second, history.OnEveryNode
 			})
-			if result.Statistics.Nodes["n2"].Availability() > 0.95 {
+			if result.Statistics.Nodes["n2"].Availability() > 0.99 { // The clients slow down at its first timeouts.
 				t.Fatalf("n2 kept up: %+v", result.Statistics.Nodes["n2"])
 			}
 			expectOutcome(t, recorded, result, want, "")

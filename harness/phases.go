@@ -18,7 +18,7 @@ import (
 func (r *run) phases(ctx, clean context.Context) error {
 	t := r.trial
 	defer r.showProgress(r.load)()
-	workers := &workers{trial: t, clients: r.clients, load: r.load, adaptRate: func() { r.limitExpense(r.load) }}
+	workers := &workers{trial: t, clients: r.clients, load: r.load, leases: r.leases, adaptRate: func() { r.limitExpense(r.load) }}
 	if err := workers.plan(r.guard); err != nil {
 		return err
 	}

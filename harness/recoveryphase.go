@@ -26,7 +26,8 @@ type recoveryPhase struct {
 	watch        *watch
 	changer      *membership.Changer
 	replicas     *replicaChecks
-	stopWatching func() // the restarted nodes
+	leases       *leaseWatch // may be nil
+	stopWatching func()      // the restarted nodes
 
 	began time.Duration
 }
@@ -56,6 +57,9 @@ func (p *recoveryPhase) awaitClients(ctx, clean context.Context) (goesOn bool, e
 	if !p.isDecided() {
 		recovering, release := untilCollapse(ctx, clean)
 		p.waiter.Await(recovering, p.began)
+		if !p.waiter.Failed() {
+			p.leases.await(recovering, p.waits.limits())
+		}
 		release()
 	}
 	p.stopWatching()

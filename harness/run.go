@@ -50,6 +50,7 @@ type run struct {
 	pacer    *faultPacer
 	recovery *recovery.Waiter
 	replicas *replicaChecks
+	leases   *leaseWatch // may be nil
 	unparsed unparsedAnswers
 
 	writable *writable // after the steps of a scenario; nil unless that was tried

@@ -121,7 +121,7 @@ var availabilityCells = map[string]availabilityCell{
 	"runs recover":            {forwarder: forwarder{failing: 19, everywhere: true, heals: 50 * time.Second}, faults: "partition:n3:reset", parallel: 3, want: pass, omits: "recover"},
 	"no failover for runs":    {forwarder: stuck, faults: "kill:n1", parallel: 1, want: fail, says: []string{"no failover"}},
 	"runs stay at the leader": {forwarder: forwarder{failover: forever, needsNoQuorum: true}, faults: "partition:leader", parallel: 1, want: pass, says: []string{"all updates went to n1"}},
-	"runs stay, claimed":      {forwarder: forwarder{failover: forever, needsNoQuorum: true}, faults: "partition:leader", claim: claimed, parallel: 1, want: pass, says: []string{"no update went to the majority"}, omits: "held"},
+	"runs stay, claimed":      {forwarder: forwarder{failover: forever, needsNoQuorum: true}, faults: "partition:leader", claim: claimed, parallel: 1, want: undecided, says: []string{"no update went to the majority"}, omits: "held"},
 	"slow runs, short kills":  {forwarder: stuck, faults: "kill:one", parallel: 1, rate: 3, want: fail, says: []string{"no failover"}},
 	"fail for a while":        {forwarder: forwarder{failing: 19, heals: 50 * time.Second}, faults: "partition:n3:reset", want: pass, omits: "recover"},
 	"slower than the timeout": {forwarder: forwarder{latency: 400 * time.Millisecond}, faults: "partition:n3:reset,kill:n3", want: pass, omits: "not recover"},

@@ -58,7 +58,7 @@ var serviceCells = map[string]serviceCell{
 	"overlap within bound":    {service{overlap: 2 * time.Second}, "none", "one leader within 3s", "", pass, "kept is 1."},
 	"overlap beyond bound":    {service{overlap: 4 * time.Second}, "set", "one leader within 3s", "", fail, "for 3."},
 	"overlap beyond run":      {service{overlap: forever}, "set", "one leader within 50s", "", fail, "both said"},
-	"overlap not claimed":     {service{overlap: forever}, "none", "", "partition:leader:for=2s", pass, `claim "one leader"`},
+	"overlap not claimed":     {service{overlap: forever}, "none", "", "partition:leader:for=2s", pass, `as a deposed leader may`},
 	"no successor":            {service{unled: true}, "set", "one leader", "", fail, "no node said that it led"},
 	"only a deposed leader":   {service{unled: true, overlap: 20 * time.Second}, "none", "one leader within 30s", "", fail, "no node said that it led"},
 	"no successor, unclaimed": {service{unled: true}, "none", "", "", fail, "no recovery"},
@@ -87,7 +87,7 @@ var serviceCells = map[string]serviceCell{
 	"lease":               {service{lease: time.Second}, "lock", "lock lease of 1s", "", pass, "no violations"},
 	"lease not declared":  {service{lease: time.Second}, "lock", "", "", fail, "claim its lease"},
 	"lease is shorter":    {service{lease: time.Second}, "lock", "lock lease of 3s", "", fail, "held twice"},
-	"lease is longer":     {service{lease: time.Hour}, "lock", "lock lease of 1s", "", pass, "Check that locks expire"},
+	"lease is longer":     {service{lease: time.Hour}, "lock", "lock lease of 1s", "", fail, `Allow: []string{"no expiry"}`},
 	"late release":        {service{lease: time.Second, anyRelease: true}, "lock", "lock lease of 1s", "", fail, "after its own lease had ended"},
 	"late release, later": {service{lease: 7 * time.Second, anyRelease: true}, "lock", "lock lease of 7s", "", fail, "held twice"},
 }
@@ -97,9 +97,6 @@ func TestServices(t *testing.T) {
 	for name, c := range serviceCells {
 		t.Run(name, func(t *testing.T) {
 			result, text := wantVerdict(t, c.trial(t), c.want, c.says)
-			if c.lease < time.Hour && strings.Contains(text, "Check that locks expire") {
-				t.Errorf("the result doubts that locks expire: %s", text)
-			}
 			if c.workload == "set" && c.guarantee != "converges" && (result.LostCommits.Certain > 0 || strings.Contains(text, "lost commit")) {
 				t.Errorf("the result blames the store: %s", text)
 			}

@@ -6,13 +6,16 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/internal/record/calm"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
-
-// minGrace is the least time that a lock may outlive its lease without a warning. Many systems expire locks in a periodic sweep.
-const minGrace = 2 * time.Second
 
 // CountContested counts the acquires that were answered although they began while another client's lock was valid.
 func CountContested(run *history.Run) (contested int) {
@@ -32,15 +35,14 @@ func CountContested(run *history.Run) (contested int) {
 	return contested
 }
 
-// OutlivedLease returns a warning if a lock was refused long after the lease of anyone who may have held it, or else "".
-// That breaks no claim, because a lease says only for how long a lock excludes others at least.
-func OutlivedLease(run *history.Run) string {
-	lease, faults := leaseOf(run), incident.Until(run.Events, history.Never)
-	if lease.length == 0 {
-		return ""
+// NoExpiry returns a violation if a lock was refused long after the lease of anyone who may have held it. Only time without a
+// fault counts, because a new leader may start every lease again.
+func NoExpiry(run *history.Run) []anomaly.Violation {
+	lease := leaseOf(run)
+	if lease.length == 0 || !run.Manifest.Defaults.Has(defaults.LeasesEnd) {
+		return nil
 	}
-	var worst *history.Operation
-	var longest time.Duration
+	faults, periods := incident.Until(run.Events, history.Never), calm.Of(run)
 	granted := map[string]time.Duration{} // the latest time at which each lock may have been
 	for _, o := range slices.SortedStableFunc(run.History.Each(), byEarliestEffect) {
 		last, wasGranted := granted[o.Key]
@@ -49,16 +51,21 @@ func OutlivedLease(run *history.Run) string {
 		case o.Outcome != history.Fail:
 			granted[o.Key] = max(last, latestEffect(o, faults))
 		case o.Answered() && wasGranted && o.Invoke > last:
-			if age := o.Invoke - last - lease.clocks.Spread(last, o.Invoke); age > longest {
-				worst, longest = o, age
+			waited := min(o.Invoke-last, periods.Before(o.Invoke))
+			stalled := calm.Stalled(run, service.Span{From: o.Invoke - waited, To: o.Invoke})
+			if waited-stalled-lease.clocks.Spread(last, o.Invoke) > service.ExpiryLimit(lease.length) {
+				return []anomaly.Violation{outlived(run, o, lease, waited)}
 			}
 		}
 	}
-	if longest <= lease.length+max(lease.length, minGrace) {
-		return ""
-	}
-	return fmt.Sprintf("Lock %q was still refused%s at %s, although its lease of %v had begun at least %s earlier. Check that locks expire.",
-		worst.Key, sentence.Through(worst), sentence.Seconds(worst.Invoke), lease.length, sentence.Seconds(longest))
+	return nil
+}
+
+func outlived(run *history.Run, refusal *history.Operation, lease lease, waited time.Duration) anomaly.Violation {
+	text := fmt.Sprintf("Lock %q was still refused%s at %s, although its lease is %v, and for %s nobody had acquired it and no fault was active. %s",
+		refusal.Key, sentence.Through(refusal), sentence.Seconds(refusal.Invoke), lease.length, sentence.Seconds(waited),
+		policy.Allow(anomaly.NoExpiry).Advice(run.Manifest))
+	return anomaly.Violation{Anomaly: anomaly.NoExpiry, Key: refusal.Key, Time: refusal.Complete, Sentence: text}
 }
 
 // byEarliestEffect puts a refusal after every acquire that may have caused it.

@@ -3,6 +3,7 @@ package trial
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -31,7 +32,7 @@ func shareOf(shares []service.Share, scope service.Scope) service.Share {
 // checkShares checks the nodes that served some requests, and failed many, when the harness stopped waiting.
 func (r *recovery) checkShares(lapses []service.Lapse) {
 	for _, l := range lapses {
-		if l.Falters == 0 {
+		if l.Falters == 0 || isOfOneKind(l, lapses) {
 			continue
 		}
 		share := shareOf(lateShares(r.run, service.Span{From: r.since, To: r.wait.Time}), l.Scope)
@@ -51,6 +52,14 @@ func (r *recovery) checkShares(lapses []service.Lapse) {
 			r.violate("%s", text)
 		}
 	}
+}
+
+// isOfOneKind reports whether a node's failures are those of a kind of request that has a lapse of its own.
+func isOfOneKind(share service.Lapse, lapses []service.Lapse) bool {
+	return slices.ContainsFunc(lapses, func(l service.Lapse) bool {
+		fails := l.Kind != "" && l.Falters == 0 && l.State == service.NotServed
+		return fails && share.Kind == "" && l.Group == share.Group && (l.Node == "" || l.Node == share.Node)
+	})
 }
 
 // describeShare returns a clause about a node, for which subject stands.

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/rashomon-io/rashomon/checker/internal/locks"
+
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/leaks"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -57,7 +59,7 @@ func Check(whole *history.Run) (f Findings) {
 	leaderless, unawaited := unled(run)
 	stuck, stalled := noFailover(paced)
 	f.Violations = slices.Concat(crashes(run, ended), forbiddenLines(run), messageStorms(run), stuck, noProgress(paced), outages, unrecovered, leaderless, readBack(run))
-	f.Violations = append(f.Violations, leaks.Check(run)...)
+	f.Violations = slices.Concat(f.Violations, locks.NoExpiry(run), leaks.Check(run))
 	f.Gaps, f.Uncovered = gapsOf(run, loads)
 	f.Gaps.Service = slices.Concat(f.Gaps.Service, ended.gaps(), unawaited, stalled)
 	f.Unrecovered = wait.Detail != "" || loads[0].total
@@ -112,7 +114,7 @@ func gapsOf(run *history.Run, loads []*recovery) (gaps Gaps, uncoveredUpdates in
 func (f Findings) Notes(run *history.Run, s statistics.Statistics) []string {
 	return slices.Concat(
 		forcedStopWarning(run), f.unobserved, fewAnswers(run, s), stalls(run),
-		bypassed(run, s), livenessNotes(run), rivals(run), conflicts(run), unconfirmed(run),
+		bypassed(run, s), livenessNotes(run), rivals(run), conflicts(run),
 	)
 }
 

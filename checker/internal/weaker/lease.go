@@ -22,7 +22,6 @@ func (j *judge) Lease(_ context.Context, g guarantee.Guarantee) (f Finding) {
 	} else {
 		f.count(locks.CountContested(j.Run), "no client asked for a lock while another held it; add clients or raise the rate")
 	}
-	f.Note = locks.OutlivedLease(j.Run)
 	if outstayed == 0 {
 		f.Partly = "no lock was released after its lease"
 	}

@@ -40,6 +40,7 @@ type Round struct {
 	moves     int                        // from node to node
 	stranded  bool                       // no other node is left to move to
 	wasted    time.Duration              // on unanswered operations since then
+	retires   bool                       // the process ends before the next operation
 	over      []func(*history.Operation) // called when the operation is over
 
 	timer    *time.Timer
@@ -78,3 +79,6 @@ func (r *Round) sleep(d time.Duration) bool {
 		return false
 	}
 }
+
+// Retire closes the worker's client before its next operation, which a new process then invokes. Only the generator may call it.
+func (r *Round) Retire() { r.retires = true }

@@ -145,6 +145,10 @@ func (s *seat) generate(r *Round) bool {
 		now := r.now()
 		r.arrived = cmp.Or(r.arrived, now)
 		step, ok := r.generator(r, now, s.previous)
+		if r.retires {
+			r.retires = false
+			s.sit(s.node)
+		}
 		if err := step.Operation.Input.Recordable(); err != nil {
 			panic(err) // of the generator
 		}

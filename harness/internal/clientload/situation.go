@@ -61,10 +61,13 @@ func (s *Situation) LastHealed() time.Duration {
 }
 
 // ClockError returns how far the faults may have moved two readings of a clock apart.
-func (s *Situation) ClockError() time.Duration {
+func (s *Situation) ClockError() time.Duration { return s.ClockErrorSince(0) }
+
+// ClockErrorSince is like ClockError, for readings from the given time on.
+func (s *Situation) ClockErrorSince(since time.Duration) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return incident.ClocksOf(s.clocks).Spread(0, s.healed)
+	return incident.ClocksOf(s.clocks).Spread(since, s.healed)
 }
 
 // TCPResumed returns when the connections that faults have interrupted are sure to have resumed, and how long

@@ -80,7 +80,7 @@ var anomalies = map[string]map[anomaly.Name]string{
 	},
 	"Leases": {
 		anomaly.EarlyExpiry: "a key disappeared although its renewals were acknowledged in time",
-		anomaly.NoExpiry:    "a key was still there twice its TTL and 20 s after its last renewal and the last fault",
+		anomaly.NoExpiry:    "a key was still there, or a lock still taken, twice its TTL and 20 s after its last renewal and the last fault",
 	},
 	"Atomic commit": {
 		anomaly.SplitDecision:    "some participants committed a transaction and others aborted it",

@@ -18,7 +18,7 @@ const (
 	// A node is steady again after a series of answers that is so unlikely at its share of failures, or after steadyStreak.
 	unlikely     = 1e-6
 	steadyStreak = 64
-	// outageFailures in a row are an outage, and cleanAnswers in a row end one.
+	// outageFailures with hardly an answer between them are an outage, and cleanAnswers in a row end one.
 	outageFailures = 8
 	cleanAnswers   = 3
 	// minComebacks is the number of answers after failures that tell faltering from a change of role, in which a few
@@ -118,7 +118,7 @@ func (s *steadiness) failureShare(since time.Duration) float64 {
 		return 0
 	}
 	beforeStreak := outcomes(s.recent[:max(len(s.recent)-s.streak, 0)])
-	if s.streak < cleanAnswers && beforeStreak.last(outageFailures).failures() == outageFailures {
+	if s.streak < cleanAnswers && beforeStreak.last(outageFailures+cleanAnswers-1).failures() >= outageFailures {
 		return 1
 	}
 	unsteady := s.since(since).unsteady()

@@ -161,7 +161,7 @@ func TestSilences(t *testing.T) {
 	} {
 		run := runWithOutages(Span{}, c.ofN2)
 		run.Manifest.Nodes = bothNodes
-		if found, _ := Silences(run, 2*time.Second, func(string) []Span { return c.exempt }); len(found) != c.want {
+		if found, _ := Silences(run, 2*time.Second, false, func(string) []Span { return c.exempt }); len(found) != c.want {
 			t.Errorf("%s: got %+v", name, found)
 		}
 	}

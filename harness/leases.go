@@ -1,0 +1,164 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/clientload"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/service"
+)
+
+const (
+	// overduePause is the time between two requests for an overdue lock.
+	overduePause = 200 * time.Millisecond
+	// expiryMargin lets some refusals follow the limit.
+	expiryMargin = 3 * time.Second
+	// maxClockDelay is the longest delay of an expiry by wrong clocks that a trial waits for.
+	maxClockDelay = 2 * time.Minute
+	// maxAbandonedLease is the longest lease for which a trial in real time abandons a lock, and abandonWithin is how long
+	// it waits for a holder.
+	maxAbandonedLease = 10 * time.Second
+	abandonWithin     = 10 * time.Second
+	// leaseWaitLoad is the share of the rate while the trial waits for an expiry.
+	leaseWaitLoad = 0.1
+)
+
+// A leaseWatch finds out whether leases end. After the faults, it has the workers ask for a lock that has outlived its lease,
+// until that is granted or no fault can explain the refusals. If all such locks were released in the end, one holder abandons
+// its lock first. The nil value does nothing.
+type leaseWatch struct {
+	load  *clientload.Load
+	lease time.Duration
+
+	mu       sync.Mutex
+	locks    *service.Locks
+	key      string        // that is wanted now, or ""
+	asked    time.Duration // when it last was
+	abandons bool          // whether the next holder that would release its lock goes away instead
+}
+
+// newLeaseWatch returns nil unless the claim has a lease that the trial can outlast.
+func (t *trialPlan) newLeaseWatch(load *clientload.Load) *leaseWatch {
+	lease := t.limits().Outlasted(guarantee.LongHolds)
+	if _, replayed := t.Workload.(again); lease == 0 || replayed {
+		return nil
+	}
+	return &leaseWatch{load: load, lease: lease, locks: service.NewLocks(lease)}
+}
+
+// observe takes note of a completed operation.
+func (w *leaseWatch) observe(o *history.Operation) {
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.locks.Observe(o)
+}
+
+// following makes some of a generator's acquires ask for the overdue lock.
+func (w *leaseWatch) following(generator Generator) Generator {
+	if w == nil {
+		return generator
+	}
+	return GeneratorFunc(func(turn *Turn) (history.Operation, bool) {
+		next, ok := generator.Next(turn)
+		if next.Kind == history.Release && w.takeAbandonment(next.Key) {
+			turn.round.Retire() // A client that stays open may renew the lease.
+			turn.Previous = &history.Operation{Kind: history.Release, Key: next.Key}
+			return generator.Next(turn)
+		}
+		if next.Kind == history.Acquire {
+			next.Key = cmp.Or(w.due(turn.Now), next.Key)
+		}
+		return next, ok
+	})
+}
+
+// takeAbandonment reports whether the holder of a lock is the one that must go away.
+func (w *leaseWatch) takeAbandonment(key string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.abandons {
+		return false
+	}
+	w.abandons = false
+	w.locks.Abandon(key)
+	return true
+}
+
+// due returns the overdue lock if it is time to ask for that again, or else "".
+func (w *leaseWatch) due(now time.Duration) string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if now-w.asked < overduePause {
+		return ""
+	}
+	w.asked = now
+	return w.key
+}
+
+// choose selects the lock to ask for. It returns how long that may stay taken, or false if there is none.
+func (w *leaseWatch) choose() (time.Duration, bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	key, delay := w.locks.Overdue(w.load.Situation.ClockErrorSince)
+	if delay > maxClockDelay {
+		key = ""
+	}
+	w.key = key
+	return service.ExpiryLimit(w.lease) + delay + expiryMargin, key != ""
+}
+
+// await returns when no lock is overdue, or one has been for too long. The cluster must have recovered.
+func (w *leaseWatch) await(ctx context.Context, waits limits.Limits) {
+	if w == nil {
+		return
+	}
+	defer w.load.Throttle(1)
+	resumed, _ := w.load.Situation.TCPResumed()
+	mayAbandon := waits.Virtual || w.lease <= maxAbandonedLease
+	if w.awaitOverdue(ctx, waits, resumed) && mayAbandon && w.abandon(ctx) {
+		w.awaitOverdue(ctx, waits, resumed)
+	}
+}
+
+// awaitOverdue reports whether the overdue locks were granted in time.
+func (w *leaseWatch) awaitOverdue(ctx context.Context, waits limits.Limits, resumed time.Duration) bool {
+	calm := max(w.load.Recorder.Now(), resumed)
+	for {
+		limit, overdue := w.choose()
+		if !overdue {
+			return true
+		}
+		w.load.Throttle(leaseWaitLoad)
+		tooLong := w.load.Recorder.Now() > calm+limit
+		if tooLong || !waits.Fits(overduePause, limits.ForFinalReads) || !w.load.Wait(ctx, overduePause, 0) {
+			return false
+		}
+	}
+}
+
+// abandon has one holder go away without releasing its lock, if any lock has outlived its lease. It reports whether one did.
+func (w *leaseWatch) abandon(ctx context.Context) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.locks.Suspect() {
+		return false
+	}
+	w.abandons = true
+	deadline := w.load.Recorder.Now() + abandonWithin
+	for running := true; w.abandons && running && w.load.Recorder.Now() < deadline; {
+		w.mu.Unlock()
+		running = w.load.Wait(ctx, overduePause, 0)
+		w.mu.Lock()
+	}
+	abandoned := !w.abandons
+	w.abandons = false
+	return abandoned
+}
