@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/record/service"
+
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
@@ -90,6 +92,9 @@ func (r *run) assembleLoad(sessions []*clientload.Session) {
 	} else if r.focusesLoad() {
 		config.Focus = pacing.NewFocus()
 		r.measured.focused = true
+	}
+	if t.policy.Available() == history.OnEveryNode {
+		config.Patience = func(timeout time.Duration) time.Duration { return service.Patience(t.isVirtual(), t.SyncTime, timeout) }
 	}
 	if t.args.Aging.Ages {
 		config.KeyPrefix = aging.KeyPrefix

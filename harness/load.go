@@ -56,7 +56,7 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 	}
 	rate := func() float64 {
 		w.adaptRate()
-		return rateBeside(w.observers, l.Calibration.OfferedRate(), l.Recorder.Latest()) / float64(len(w.all))
+		return rateBeside(w.observers, l.OfferedRate(), l.Recorder.Latest()) / float64(len(w.all))
 	}
 	for i, generator := range Plan(w.workload.Generators).generators(slices.Clone(w.all)) {
 		generator = w.counted(generator, 1)

@@ -22,6 +22,7 @@ options:
 claims:
   cap: AP
   guarantees: [last writer wins, converges]
+  available: every-node
 client: # The counter has an empty key, so keys get a prefix.
   read: {http: "GET /keys/test-{{.Key}}"}
   write: {http: "PUT /keys/test-{{.Key}}", body: "{{.Value}}"}

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
+
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -14,26 +17,23 @@ import (
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
-// A node breaks history.OnEveryNode if it answers no reads, or no updates, for this long. A real machine
-// may be busy for a moment.
-const (
-	maxOutage        = time.Second
-	maxVirtualOutage = 500 * time.Millisecond
-	// maxOutageSyncs allows for a few of the simulation's slowest syncs in a row.
-	maxOutageSyncs = 100
-)
-
 func outageLimit(run *history.Run) time.Duration {
-	if run.Manifest.Virtual {
-		return max(maxVirtualOutage, maxOutageSyncs*run.Manifest.SyncTime)
+	return service.SilenceLimit(run.Manifest.Virtual, run.Manifest.SyncTime)
+}
+
+// patience returns how long the clients of a run waited for a node that had let a request time out, or 0 if that was no longer than usual.
+func patience(run *history.Run) time.Duration {
+	m := run.Manifest
+	if !m.Defaults.Has(defaults.ComesBack) || m.Drivers == history.DrivenAlone {
+		return 0
 	}
-	return maxOutage
+	return service.Patience(m.Virtual, m.SyncTime, m.Timeout)
 }
 
 // HadLongOutage reports whether some node was out of reach for so long that another one which waited for it
 // would have broken history.OnEveryNode.
 func HadLongOutage(run *history.Run) bool {
-	enough := max(outageLimit(run), 2*run.Manifest.Timeout)
+	enough := max(outageLimit(run), 2*run.Manifest.Timeout, run.Manifest.Timeout+patience(run))
 	began := map[int]time.Duration{}
 	for _, e := range run.Events {
 		if family := e.Of(); e.Type == history.Inject && (family.Away || family.Cuts && !e.OnlyClients()) {
@@ -57,7 +57,7 @@ func EveryNodeAnswers(run *history.Run) (violations []anomaly.Violation, answers
 	} else {
 		run, _ = driverrun.Separate(run)
 	}
-	silences, answers := service.Silences(run, outageLimit(run), func(node string) []service.Span { return exemptions(run, node) })
+	silences, answers := service.Silences(run, outageLimit(run), patience(run) > 0, func(node string) []service.Span { return exemptions(run, node) })
 	for _, s := range silences {
 		span := sentence.Span{From: s.First.Invoke, To: s.Last.Complete}
 		faults := sentence.Faults(run, span, s.Last.Node)
@@ -81,7 +81,7 @@ func exemptions(run *history.Run, node string) (spans []service.Span) {
 		case history.Stall, history.Stop, history.Members:
 			spans = append(spans, span)
 		case history.Inject, history.Trouble, history.Crash:
-			if !disables(e, node) {
+			if !incident.Disables(e, node) {
 				continue
 			}
 			if e.Type == history.Inject && !e.Of().Instant {
@@ -93,15 +93,4 @@ func exemptions(run *history.Run, node string) (spans []service.Span) {
 	}
 	slices.SortStableFunc(spans, func(a, b service.Span) int { return cmp.Compare(a.From, b.From) })
 	return spans
-}
-
-// disables reports whether an event affects the node's process, its disk or its links to clients.
-func disables(e history.Event, node string) bool {
-	switch e.Of().On {
-	case history.OnClocks:
-		return false
-	case history.OnLinks:
-		return slices.ContainsFunc(e.Directed(), func(l history.Link) bool { return l.OfClients() && (l.From == node || l.To == node) })
-	}
-	return slices.Contains(e.Nodes, node)
 }

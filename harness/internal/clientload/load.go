@@ -42,6 +42,9 @@ type Config struct {
 	Focus       *pacing.Focus // nil for an even load
 	DefaultRate float64       // the rate that Throttle assumes if there is no limit
 
+	// Patience, if not nil, returns the timeout of a request to a node that may be overloaded, given the usual one.
+	Patience func(timeout time.Duration) time.Duration
+
 	// Observers is the number of workers, the last ones, that stay at their nodes and take no part in the final rounds.
 	Observers int
 	// RoutesUpdates lets a worker whose node refuses updates hand them to one at a node that accepts them.
@@ -87,6 +90,7 @@ type Load struct {
 	keys       failingKeys
 	slowKinds  sync.Map // of history.Kind; see noteLatency
 	routes     routes
+	strain     strain
 	unrecorded atomic.Bool    // whether operations stay out of the history; it changes only between rounds
 	withheld   atomic.Uint64  // the bits of the share of the rate that is not offered for now
 	throttled  atomic.Int64   // since when some has been withheld, or 0

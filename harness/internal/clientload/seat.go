@@ -48,10 +48,16 @@ func (s *seat) observes() bool { return s.index >= len(s.load.ownSeats()) }
 // callTimeout returns the timeout of a round's next attempt. An observer keeps its pace while the others wait longer, unless
 // only those get answers. Its failures would then make a slow system look like one that fails most requests.
 func (s *seat) callTimeout(r *Round) time.Duration {
-	if s.observes() && !s.load.isSlow(r.operation.Kind) {
-		return s.load.Calibration.Timeout()
+	timeout := s.load.Calibration.CallTimeout(r.try)
+	if s.load.isSlow(r.operation.Kind) { // The usual timeout would only fail again.
+		timeout = s.load.Calibration.CallTimeout(r.try + 1)
+	} else if s.observes() {
+		timeout = s.load.Calibration.Timeout()
 	}
-	return s.load.Calibration.CallTimeout(r.try)
+	if s.load.isStrained(s.node) {
+		return max(timeout, s.load.patience())
+	}
+	return timeout
 }
 
 func (l *Load) isSlow(kind history.Kind) bool {
@@ -238,6 +244,9 @@ func (s *seat) complete(operation *history.Operation) {
 		s.load.noteLatency(operation)
 	}
 	s.load.Ledger.Observe(operation, kinds, s.load.Calibration.Timeout())
+	if sent {
+		s.load.noteStrain(operation, request)
+	}
 	isWorker := s.host == nil // Observers must leave the keys of guests alone.
 	if sent && isWorker {
 		s.load.keys.observe(operation, request, s.load.ObservationInterval())

@@ -20,11 +20,12 @@ type Situation struct {
 	phase  history.Phase
 	faults []history.Event // active
 
-	healed    time.Duration            // when the last fault was healed
-	restarted map[string]time.Duration // when a fault last restarted each node
-	damaged   []string                 // the nodes whose files a fault has damaged
-	backoff   *backoff.Tracker
-	clocks    []history.Event // those of the faults of clocks
+	healed        time.Duration            // when the last fault was healed
+	restarted     map[string]time.Duration // when a fault last restarted each node
+	damaged       []string                 // the nodes whose files a fault has damaged
+	disabledUntil map[string]time.Duration // when a fault of each node itself was last healed
+	backoff       *backoff.Tracker
+	clocks        []history.Event // those of the faults of clocks
 }
 
 // Note applies an event that happened at the given time.
@@ -34,6 +35,7 @@ func (s *Situation) Note(event history.Event, now time.Duration) {
 	s.backoff.Note(event, now)
 	if event.Type == history.Heal {
 		s.healed = now
+		s.noteDisabled(event, now)
 	}
 	s.noteRestarts(event, now)
 	if event.Of().On == history.OnClocks {

@@ -113,6 +113,17 @@ func (f Incident) Victims() []string {
 	return all
 }
 
+// Disables reports whether an event affects the node's process, its disk or its links to clients.
+func Disables(e history.Event, node string) bool {
+	switch e.Of().On {
+	case history.OnClocks:
+		return false
+	case history.OnLinks:
+		return slices.ContainsFunc(e.Directed(), func(l history.Link) bool { return l.OfClients() && (l.From == node || l.To == node) })
+	}
+	return slices.Contains(e.Nodes, node)
+}
+
 // StaysDown returns a clause after a comma if one of a node's exits has ended its restarts, and otherwise "".
 func StaysDown(exits ...history.Event) string {
 	if !slices.ContainsFunc(exits, func(e history.Event) bool { return e.Mode == marks.Exhausted }) {

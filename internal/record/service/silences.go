@@ -9,17 +9,43 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
+// SilenceLimit returns how long a node that must always answer may answer no reads, or no updates. A real machine may be busy for
+// a moment, and a simulated disk may have a few of its slowest syncs in a row.
+func SilenceLimit(virtual bool, syncTime time.Duration) time.Duration {
+	const syncs = 100
+	if virtual {
+		return max(500*time.Millisecond, syncs*syncTime)
+	}
+	return time.Second
+}
+
+// Patience returns how long such a node is given for a request after one has timed out, so that it can work off what the
+// clients have sent. It returns 0 if the usual timeout is enough for that.
+func Patience(virtual bool, syncTime, timeout time.Duration) time.Duration {
+	const backlog = 200 // syncs
+	patience := SilenceLimit(virtual, syncTime) - timeout
+	if virtual {
+		patience = max(patience, backlog*syncTime)
+	}
+	if patience < timeout {
+		return 0
+	}
+	return max(patience, 2*timeout)
+}
+
 // A Silence is a series of requests that one node did not answer, not even with a proper refusal.
 type Silence struct {
 	Class       opclass.Class
 	Requests    int
 	First, Last history.Operation
+
+	confirmed bool // by a request that did not just end at the usual timeout
 }
 
 // exceeds reports whether the silence is too long. Requests that all failed at once may have shared a connection.
 func (s *Silence) exceeds(limit time.Duration) bool {
 	atOnce := s.Last.Invoke <= s.First.Complete
-	return s.Requests >= minFailures && !atOnce && s.span().Length() >= limit
+	return s.confirmed && s.Requests >= minFailures && !atOnce && s.span().Length() >= limit
 }
 
 func (s *Silence) span() Span { return Span{s.First.Invoke, s.Last.Complete} }
@@ -34,8 +60,9 @@ func (s *Silence) add(class opclass.Class, o *history.Operation) {
 }
 
 // Silences returns each node's first silence after the warm-up that reached the limit, and the number of answers. It leaves out
-// overload, and the spans that exempt returns in the order of their beginnings.
-func Silences(run *history.Run, limit time.Duration, exempt func(node string) []Span) (found []Silence, answers int) {
+// overload, and the spans that exempt returns in the order of their beginnings. If the clients had [Patience], requests that ended
+// at the usual timeout prove nothing by themselves.
+func Silences(run *history.Run, limit time.Duration, patient bool, exempt func(node string) []Span) (found []Silence, answers int) {
 	record := sync.OnceValue(func() *Record { return Of(run) })
 	nodes := map[string]*nodeService{}
 	for _, node := range run.Nodes() {
@@ -64,6 +91,7 @@ func Silences(run *history.Run, limit time.Duration, exempt func(node string) []
 			continue
 		}
 		current.add(q.Class, o)
+		current.confirmed = current.confirmed || !patient || !endedAt(run.Manifest.Timeout, o)
 		if !current.exceeds(limit) {
 			continue
 		}
@@ -74,6 +102,12 @@ func Silences(run *history.Run, limit time.Duration, exempt func(node string) []
 		}
 	}
 	return found, answers
+}
+
+// endedAt reports whether a request seems to have been ended by the timeout. Some clients give up shortly before that.
+func endedAt(timeout time.Duration, o *history.Operation) bool {
+	waited := o.Complete - o.Invoke
+	return waited >= timeout*4/5 && waited < timeout*3/2
 }
 
 // A nodeService is the state of one node while its operations are read in order.
