@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -51,10 +54,17 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 	if steady := calm.WithoutStalls(j.Run); b.Violation == nil && len(steady.Events) < len(j.Run.Events) && b.brokenUnder(steady, claim) {
 		b.doubt("an outage exceeded the bound, but the harness itself stalled meanwhile")
 	}
-	if claim != "" && !b.underFault && b.Holds() && len(j.Run.Nodes()) > 2 {
+	if !b.underFault && b.Holds() && hadAbsence(j.Run, claim) {
 		b.Partly = "no absence of a node outlasted the bound"
 	}
 	return b.Finding
+}
+
+// hadAbsence reports whether some fault took away only nodes that the claim can do without.
+func hadAbsence(run *history.Run, claim history.Availability) bool {
+	return slices.ContainsFunc(run.Events, func(e history.Event) bool {
+		return e.Type == history.Inject && calm.LeavesMajority(topology.Of(run.Manifest), run.Members(e.Time), e, claim)
+	})
 }
 
 // An outageBound collects the finding for "unavailable for at most".

@@ -74,14 +74,12 @@ func (p *Pacer) outlastStandstill(now time.Duration, d *disruption, w *wait, all
 }
 
 // outlastBound returns the wait that makes one absence long enough to break the claimed bound on outages, or nil.
-// It takes an absence of the leader if the system names one.
 func (p *Pacer) outlastBound(now time.Duration, heal history.Event) *wait {
 	if p.config.Outlast <= 0 || p.testedBound || len(p.active) != 1 || len(p.beside) > 0 {
 		return nil
 	}
 	d := p.active[0]
-	missesLeader := p.config.HasLeader && !d.hitsLeader
-	if d.fault.Fault != heal.Fault || !d.mustSurvive || missesLeader {
+	if d.fault.Fault != heal.Fault || !d.mustSurvive {
 		return nil
 	}
 	end := func() time.Duration { return d.excused + p.config.Outlast }

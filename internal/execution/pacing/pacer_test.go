@@ -198,14 +198,14 @@ func TestScripts(t *testing.T) {
 				2: kill lasted 136 s
 				3: kill lasted 1 s`,
 		},
-		"one absence of the leader outlasts a bound": {
+		"one absence that leaves a majority outlasts a bound": {
 			config: Config{Outlast: 11 * s}, leaders: one,
 			script: []step{
-				{family: "kill", victim: "n3", commits: available},
+				{family: "partition", victim: "n3", oneWay: true, commits: available},
 				{family: "kill", victim: "n1", elects: s / 5, commits: s / 5},
 				{family: "kill", victim: "n2", elects: s / 5, commits: s / 5},
 			},
-			want: `1: kill lasted 1 s
+			want: `1: partition lasted 1 s
 				2: failover after 0 s n2
 				2: waited 10 s for failover
 				2: kill lasted 11 s
