@@ -39,8 +39,8 @@ func TestUnserved(t *testing.T) {
 		{name: "updates", refuses: func(_, kind string) bool { return kind != "read" }, detail: "no update was acknowledged", longerThan: 13 * time.Second, atMostLonger: 20 * time.Second},
 		{name: "reads", refuses: func(_, kind string) bool { return kind == "read" }, detail: "no read was acknowledged", longerThan: 13 * time.Second, atMostLonger: 24 * time.Second},
 		{name: "everything", refuses: func(string, string) bool { return true }, nodes: []string{"n1", "n2", "n3"}, detail: "no update and no read was acknowledged", longerThan: 13 * time.Second, atMostLonger: 24 * time.Second},
-		// Every node had accepted updates, so each must acknowledge one again, at the rate of a long wait.
-		{name: "updates come late", refuses: func(_, kind string) bool { return kind != "read" }, until: 10 * time.Second, none: true, longerThan: 4 * time.Second, atMostLonger: 9 * time.Second},
+		// Every node had accepted updates, so each must acknowledge one again, also of a key that failed, at the rate of a long wait.
+		{name: "updates come late", refuses: func(_, kind string) bool { return kind != "read" }, until: 10 * time.Second, none: true, longerThan: 4 * time.Second, atMostLonger: 11 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
