@@ -83,7 +83,11 @@ func (c claim) breaches(t truth) map[string]fact {
 	if c.forbids(resurrected) {
 		found["deleted data returned"] = max(t.resurrected(), min(t.diverged.fact(), obscure))
 	}
-	if c.forbids(duplicated) {
+	if c.guarantee != nil && c.loss() == lossAllowed && len(t.lost.all) > 0 {
+		withoutFault := t.faultStart == never && len(t.lost.exposed) > 0
+		found["no failover explains a loss"] = factOf(t.faultStart == never || t.store.defect.noReload, withoutFault && !t.garbled())
+	}
+	if t.workload.has(sets) && !c.allows(duplicated) {
 		found["an element appeared twice"] = factOf(false, t.readTwice)
 	}
 	if c.guarantee != nil {
@@ -110,17 +114,10 @@ func (c claim) breaches(t truth) map[string]fact {
 }
 
 func (c claim) divergence(t truth) fact {
-	switch {
-	case c.allows(diverged), c.loss() == lossAllowed:
+	if c.allows(diverged) {
 		return absent
-	case c.forbids(lostCommit), t.faultStart == never:
-		return t.diverged.fact()
 	}
-	// A fault may also explain the updates that were in flight when it began, and those of the seconds after it.
-	// What n3 has shown of them came from the primary, which clients cannot know.
-	doubtful := t.diverged.where(func(e *effect) bool { return e.time < t.faultStart || e.time > t.faultEnd || e.shownByN3 })
-	early := t.diverged.where(func(e *effect) bool { return e.time < t.faultStart-lag })
-	return factOf(len(doubtful.all) > 0, len(early.exposed) > 0 && !t.workload.showsSums())
+	return t.diverged.fact()
 }
 
 func (c claim) staleness(t truth) fact {
