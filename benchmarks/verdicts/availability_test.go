@@ -274,8 +274,10 @@ func (s *runningForwarder) serve(ctx context.Context, env cluster.Env) error {
 		}
 	})
 	defer s.locked(func() {
-		delete(s.ran, self)
-		delete(s.envs, self)
+		if s.envs[self].Network == env.Network { // Otherwise the node has already been started again.
+			delete(s.ran, self)
+			delete(s.envs, self)
+		}
 	})
 	var group sync.WaitGroup
 	defer group.Wait()
