@@ -33,7 +33,7 @@ func Check(run *history.Run) []anomaly.Violation {
 	names, _ := fs.Glob(dir, path.Join(history.LogsDir, "*", census.File+"*")) // The pattern is valid.
 	for _, name := range names {
 		text, _ := fs.ReadFile(dir, name) // What cannot be read shows no leak.
-		sentence := describeLeak(path.Base(path.Dir(name)), string(text))
+		sentence := describeLeak(path.Base(path.Dir(name)), string(text), len(run.Nodes())-1)
 		if sentence == "" {
 			continue
 		}
@@ -46,7 +46,7 @@ func Check(run *history.Run) []anomaly.Violation {
 }
 
 // describeLeak returns a sentence on a leak in one life of a node, or "".
-func describeLeak(node, text string) string {
+func describeLeak(node, text string, peers int) string {
 	const sentence = "The faults added %d %s on %s that remained 5 minutes later, %s by %s."
 	censuses := strings.Split(strings.TrimSuffix(text, "\f"), "\f")
 	if len(censuses) != len(census.Times) { // the life was too short
@@ -55,15 +55,26 @@ func describeLeak(node, text string) string {
 	if origin, count := leakIn(goroutineBirths(censuses)); count > 0 {
 		return fmt.Sprintf(sentence, count, "goroutines", node, "created", origin)
 	}
-	// Faults replace the connections of a pool, but do not add to them.
 	descriptors := xslices.Map(censuses, census.Descriptors)
 	births := descriptorBirths(descriptors)
-	origin, count := leakIn(births)
-	before := xslices.Count(descriptors[0], func(d census.Descriptor) bool { return d.Origin == origin })
-	if count > 0 && len(births[origin]) >= before+leastLeaked {
+	maps.DeleteFunc(births, func(origin string, _ []int) bool { return mayBePool(origin, descriptors, peers) })
+	if origin, count := leakIn(births); count > 0 {
 		return fmt.Sprintf(sentence, count, "descriptors", node, "opened", origin)
 	}
 	return ""
+}
+
+// mayBePool reports whether the descriptors of an origin grew no more than a pool of connections does. A pool closes some
+// of its connections, and may gain several for each peer that comes to lead.
+func mayBePool(origin string, censuses [][]census.Descriptor, peers int) bool {
+	const pooledPerPeer = 8
+	open := xslices.Map(censuses, func(all []census.Descriptor) []census.Descriptor {
+		return xslices.Filter(all, func(d census.Descriptor) bool { return d.Origin == origin })
+	})
+	first, last := open[0], open[len(open)-1]
+	growth := len(last) - len(first)
+	closesSome := slices.ContainsFunc(slices.Concat(open...), func(d census.Descriptor) bool { return !slices.Contains(last, d) })
+	return growth < leastLeaked || closesSome && growth <= pooledPerPeer*peers
 }
 
 // births has the first census of each goroutine or descriptor of the last one, by the line that created it.

@@ -40,7 +40,7 @@ func TestLeakIn(t *testing.T) {
 			text.WriteString("\f")
 		}
 		want := fmt.Sprintf("The faults added %d goroutines on n1 that remained 5 minutes later, created by m.start (a.go:7).", test.want)
-		if got := describeLeak("n1", text.String()); got != want && (got != "" || test.want > 0) {
+		if got := describeLeak("n1", text.String(), 2); got != want && (got != "" || test.want > 0) {
 			t.Errorf("%s: got %q, want %d", name, got, test.want)
 		}
 	}
@@ -64,8 +64,24 @@ func TestDescriptorLeak(t *testing.T) {
 			}
 			text.WriteString("\f")
 		}
-		if got := describeLeak("n1", text.String()); got != test.want {
+		if got := describeLeak("n1", text.String(), 2); got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestPoolsThatFillAreNoLeak(t *testing.T) {
+	const peers = 4
+	for kept, leaks := range map[int]bool{2: false, 6: true} { // of those that are opened in each period of faults
+		var text strings.Builder
+		for taken := range census.Times {
+			for serial := range kept * min(taken, census.FaultPeriods) {
+				fmt.Fprintf(&text, "descriptor %d [opened by m.dial (a.go:7)]\n", 100+serial)
+			}
+			fmt.Fprintf(&text, "descriptor %d [opened by m.dial (a.go:7)]\n\f", min(taken, census.FaultPeriods)) // which each fault closes
+		}
+		if got := describeLeak("n1", text.String(), peers); (got != "") != leaks {
+			t.Errorf("with %d kept in each period, got %q", kept, got)
 		}
 	}
 }

@@ -61,7 +61,7 @@ func (s *search) examineFinding(ctx context.Context, finding *Finding) (unfinish
 		return nil
 	}
 	defer failed.Close()
-	if s.mixed {
+	if s.mix != nil {
 		failed.Warn("record the hunt of", failed.FoundByHunt(s.config.Fixed))
 	}
 	step := func(name string, run func()) {

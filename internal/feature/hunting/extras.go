@@ -1,7 +1,6 @@
 package hunting
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -37,13 +36,18 @@ func (s *search) runExtras(ctx context.Context, totals *tally) (err error) {
 }
 
 // extraFaults returns the nemesis of a trial that is none of the seeds. The system must survive it, so it has those of the wanted
-// faults that the seeds had. It is "" if the user has chosen their variants or their timing, which then apply.
+// faults that the seeds had, and could have had in any variant. It is "" if only the user's own words remain.
 func (s *search) extraFaults(totals *tally, wanted ...faulttext.Fault) string {
-	if !s.choosesVictims {
+	if s.mix == nil {
 		return ""
 	}
-	injected := xslices.FilterMap(wanted, func(f faulttext.Fault) (string, bool) { return f.String(), totals.Faults[f.Family] > 0 })
-	return cmp.Or(faulttext.Join(injected...), faulttext.None)
+	allowed := xslices.FilterMap(wanted, func(f faulttext.Fault) (string, bool) {
+		return f.String(), totals.Faults[f.Family] > 0 && s.mix.AllowsAny(f.Family)
+	})
+	if len(allowed) == 0 && s.mix.ChoosesVictims() {
+		return faulttext.None
+	}
+	return faulttext.Join(allowed...)
 }
 
 // hasFailed reports whether a trial has a violation that its claim does not accept.

@@ -36,12 +36,11 @@ type search struct {
 	firstSeed  uint64
 	workload   string // the first one that the target supports
 	profileDir string // where run writes the coverage profile; may be empty
-	mixed      bool   // whether run has drawn the trials
-	counts     bool   // whether examine counts the similar runs of a scenario
+
+	counts bool // whether examine counts the similar runs of a scenario
 	// choosesSeeds means that a test has left the number of seeds open.
 	choosesSeeds bool
-	// choosesVictims means that the seeds may have any variant of the families that they use.
-	choosesVictims bool
+	mix          *mix.Mix // of the seeds; nil before a hunt, and for a single trial
 	// raceWorker returns the worker for real processes. It is nil if run must not start any to look for data races.
 	raceWorker func(context.Context) (pool.Binary, error)
 	// wantsRaces means that the user has asked for the race detector, so even a short simulated hunt looks for races.
@@ -69,7 +68,7 @@ func (s *search) announce(e Example) {
 
 func (s *search) run(ctx context.Context) (Result, error) {
 	s.config.Ages, s.config.Run = s.workers.Ages, s.workers.Run
-	s.config.KeepsGoing, s.mixed = s.options.KeepGoing, true
+	s.config.KeepsGoing = s.options.KeepGoing
 	if _, own := s.config.Trial.Workload.(*typedmodel.Workload); own { // its initial state is that of a new cluster
 		s.config.Ages = nil
 	}
@@ -77,7 +76,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 	s.config.Workloads = xslices.Filter(s.config.Workloads, func(w harness.Workload) bool { return capability.CheckEngine(ctx, w, engine) == nil })
 	series := &trialloop.Series{Workers: s.workers, Mix: mix.New(ctx, s.config)}
 	s.workers.Limit += series.Mix.Longest()
-	s.choosesVictims = series.Mix.ChoosesVictims()
+	s.mix = series.Mix
 	possibleEpisodes, ruledOut := series.Mix.Episodes()
 	if s.choosesSeeds && len(possibleEpisodes) > 0 {
 		s.options.Seeds = min(s.options.Seeds, checkEpisodeSeeds)

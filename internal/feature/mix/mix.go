@@ -65,6 +65,7 @@ type Mix struct {
 	deleting       []option[string] // the workloads in which seeds may delete
 	ignoresDeletes bool
 	request        request
+	wholeFamilies  []string // of the fixed faults
 	families       []nemesis.Family
 	dealer         dealer
 	faults         vocabulary

@@ -156,6 +156,18 @@ func (r request) requires(property func(fault) bool) bool {
 	return slices.ContainsFunc(r.required, func(name string) bool { return property(newFault(name, anyShape)) })
 }
 
+// wholeFamilies returns those that the fixed faults have without a shape, mode, option or trigger.
+func wholeFamilies(c Config, text string) []string {
+	faults, _ := c.nemesis(text) // A trial reports the error.
+	schedule, _ := faults.(nemesis.Schedule)
+	return xslices.FilterMap(schedule.Requested().Words, func(w requested.Word) (string, bool) { return w.Name, w.Whole })
+}
+
+// AllowsAny reports whether a seed that has a family may have any variant of it.
+func (m *Mix) AllowsAny(family string) bool {
+	return m.ChoosesVictims() || slices.Contains(m.wholeFamilies, family)
+}
+
 // ChoosesVictims reports whether seeds may inject any variant of the families that they use.
 func (m *Mix) ChoosesVictims() bool { return m.faults != nil }
 

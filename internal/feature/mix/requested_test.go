@@ -103,3 +103,15 @@ func TestSeedsKeepIfSupported(t *testing.T) {
 		}
 	}
 }
+
+func TestExtraTrialsMayVaryOnlyWholeFamilies(t *testing.T) {
+	for faults, want := range map[string]bool{"": true, "kill": true, "kill,pause:leader": true, "kill:minority": false, "kill:for=1s": false} {
+		for _, interval := range []time.Duration{0, time.Second} {
+			c := packageConfig()
+			c.Fixed.Nemesis, c.Fixed.Interval = faults, interval
+			if got := New(t.Context(), c).AllowsAny("kill"); got != want {
+				t.Errorf("%q with the interval %v: got %t", faults, interval, got)
+			}
+		}
+	}
+}

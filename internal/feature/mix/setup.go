@@ -84,6 +84,7 @@ func (m *Mix) setWorkloads(ctx context.Context, c Config) {
 func (m *Mix) setFaults(ctx context.Context, c Config, size int) (varies bool) {
 	if m.fixed.Nemesis != "" {
 		m.request = requestedFaults(c, m.fixed)
+		m.wholeFamilies = wholeFamilies(c, m.fixed.Nemesis)
 	}
 	switch {
 	case m.fixed.Nemesis == "" || m.request.asked.OnlyDefaults:
