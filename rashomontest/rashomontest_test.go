@@ -94,7 +94,7 @@ func TestRunHasFaultsAndReport(t *testing.T) {
 		t.Fatal(r.failures.String())
 	}
 	manifest, err := history.ReadManifest(filepath.Dir(report(t, r.logs.String())))
-	if err != nil || manifest.Seed != 7 || manifest.Nemesis != "partition,kill,pause" || len(manifest.Nodes) != 5 || manifest.World != "sim" {
+	if err != nil || manifest.Seed != 7 || manifest.Nemesis != "default" || len(manifest.Nodes) != 5 || manifest.World != "sim" {
 		t.Errorf("%+v, %v", manifest, err)
 	}
 }

@@ -45,7 +45,7 @@ func asked(t *testing.T, text string, arguments ...string) (cells []string, err 
 // Cells record each value of a repeated flag, and flags that are given their zero value.
 func TestRepeatedFlagsOfACampaign(t *testing.T) {
 	got, err := asked(t, "target: raft\nworld: sim\nallow: [stale read, lost commit]\nfail-fast: false")
-	want := "raft --workload register --nemesis partition,kill,pause '--allow=stale read' '--allow=lost commit' --fail-fast=false --world sim"
+	want := "raft --workload register --nemesis default '--allow=stale read' '--allow=lost commit' --fail-fast=false --world sim"
 	if err != nil || !slices.Equal(got, []string{want}) {
 		t.Errorf("got %q, %v\nwant %q", got, err, want)
 	}

@@ -56,7 +56,7 @@ func TestSpecsIgnoreTargetDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := "trials run lww --workload register --nemesis partition,kill,pause --interval 1.5s --rate 600 --warmup 2s --duration 1s --recovery 3s --seed 9"
+	want := "trials run lww --workload register --nemesis default --interval 1.5s --rate 600 --warmup 2s --duration 1s --recovery 3s --seed 9"
 	if trial, err := systems[0].Trial(9); err != nil || trial.Command != want {
 		t.Errorf("got %q, %v\nwant %q", trial.Command, err, want)
 	}
