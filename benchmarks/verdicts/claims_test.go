@@ -84,8 +84,9 @@ func (c claim) breaches(t truth) map[string]fact {
 		found["deleted data returned"] = max(t.resurrected(), min(t.diverged.fact(), obscure))
 	}
 	if c.guarantee != nil && c.loss() == lossAllowed && len(t.lost.all) > 0 {
-		withoutFault := t.faultStart == never && len(t.lost.exposed) > 0
-		found["no failover explains a loss"] = factOf(t.faultStart == never || t.store.defect.noReload, withoutFault && !t.garbled())
+		byFailover := t.store.defect.splitBrain > 0
+		lostAll := t.store.defect.name == "empty restart" && t.workload.has(sets)
+		found["no failover explains a loss"] = factOf(!byFailover, lostAll)
 	}
 	if t.workload.has(sets) && !c.allows(duplicated) {
 		found["an element appeared twice"] = factOf(false, t.readTwice)

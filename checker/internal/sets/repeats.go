@@ -3,6 +3,7 @@ package sets
 import (
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/rashomon-io/rashomon/internal/record/defaults"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
@@ -21,13 +22,18 @@ func only(read history.Value, elements []int64) history.Value {
 	return history.Ints(kept...)
 }
 
-// Repeats looks for reads that returned an element more than once. That is a violation unless a guarantee
-// is about them. For a stored trial that did not promise it, the result is a note instead.
+// Repeats looks for reads that returned an element more often than it was added. That is a violation unless a guarantee
+// is about them, and so is any repetition if the claim forbids it. For a stored trial that did not promise either, the
+// result is a note instead.
 func Repeats(run *history.Run, answer *model.Answer) (notes []string) {
-	var first string
 	claim := policy.Of(run.Manifest.Claim)
-	promised := !run.IsTrial() || run.Manifest.Defaults.Has(defaults.WholeData)
-	forbidden := claim.Forbids(anomaly.DuplicateElements) || promised && !claim.Needs(guarantee.LateEffects)
+	forbidden := claim.Forbids(anomaly.DuplicateElements)
+	if !forbidden && claim.Needs(guarantee.LateEffects) {
+		return nil
+	}
+	fails := forbidden || !run.IsTrial() || run.Manifest.Defaults.Has(defaults.WholeData)
+	adds := sync.OnceValue(func() map[member]int { return countAdds(run) })
+	var first string
 	var sorted []int64
 	reads := 0
 	for o := range run.History.Each() {
@@ -36,24 +42,47 @@ func Repeats(run *history.Run, answer *model.Answer) (notes []string) {
 		}
 		sorted = append(sorted[:0], o.Output.Ints()...)
 		slices.Sort(sorted)
+		copies := 1
 		for i := 1; i < len(sorted); i++ {
 			if sorted[i] != sorted[i-1] {
+				copies = 1
+				continue
+			}
+			copies++
+			if !forbidden && copies <= adds()[member{o.Key, sorted[i]}] {
 				continue
 			}
 			reads++
 			if reads == 1 {
 				first = fmt.Sprintf("p%d's read of %s returned %d", o.Process, sentence.Teller{Run: run, Key: o.Key}.Name(o.Kind), sorted[i])
 			}
-			if forbidden && reads <= model.PerKey {
+			if fails && reads <= model.PerKey {
 				addDuplicate(run, answer, o, sorted[i])
 			}
 			break
 		}
 	}
-	if reads == 0 || forbidden || claim.Needs(guarantee.LateEffects) {
+	if reads == 0 || fails {
 		return nil
 	}
 	return []string{fmt.Sprintf(`Duplicate elements in %s: %s twice.`, sentence.Several(reads, "read"), first)}
+}
+
+// A member is an element of one set.
+type member struct {
+	key     string
+	element int64
+}
+
+// countAdds counts the adds that may have taken effect.
+func countAdds(run *history.Run) map[member]int {
+	adds := map[member]int{}
+	for o := range run.History.Each() {
+		if o.Kind == history.Add && o.Outcome != history.Fail {
+			adds[member{o.Key, o.Input.At(0)}]++
+		}
+	}
+	return adds
 }
 
 func addDuplicate(run *history.Run, answer *model.Answer, read *history.Operation, element int64) {

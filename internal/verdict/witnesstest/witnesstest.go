@@ -5,6 +5,7 @@
 //
 //   - Crashes, log lines, outages, overlaps of leaders and what replicas report about themselves are events, not operations.
 //   - A corrupt read alone looks like a client that cannot parse any answer.
+//   - A loss that is nearly total, or needed no fault, is a count over the whole run. Its witness is one example.
 //   - A sum of a thousand updates or more is shown without them, or with only the first thousand operations.
 //   - Without revisions, the event of a delete is matched by elimination, so its place may depend on the whole stream.
 //
@@ -30,6 +31,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
@@ -88,7 +90,7 @@ func Problem(run *history.Run, v anomaly.Violation, check Check) string {
 // isExempt reports whether the violation is one of those that the package comment lists.
 func isExempt(v anomaly.Violation) bool {
 	switch v.Anomaly {
-	case anomaly.CorruptRead:
+	case anomaly.CorruptRead, identity.Broken + claims.Kept:
 		return true
 	case anomaly.EventOutOfOrder, anomaly.EventWentBack, anomaly.MissedEvent:
 		return slices.ContainsFunc(v.Witness, hasDeleteWithoutRevision)
