@@ -151,7 +151,7 @@ func TestResultOfVersion1KeepsItsWarningsAndCaveats(t *testing.T) {
 }
 
 func TestElementThatWasAddedTwiceMayBeReadTwice(t *testing.T) {
-	const added = "p1 n1 add s 1 [1,2] ok; p1 n1 add s 1 [3,4] ok; p1 n1 read-all s -> "
+	const added = "p1 n1 add s 2 [0,0.1] ok; p1 n1 remove s 2 [0.2,0.3] ok; p1 n1 add s 1 [1,2] ok; p1 n1 add s 1 [3,4] ok; p1 n1 read-all s -> "
 	for read, want := range map[string]Conformance{"1 1": AsClaimed, "1 1 1": NotAsClaimed} {
 		if got := checkScript(t, Set, added+read+" [5,6] ok", history.Claim{}); got.AsClaimed != want {
 			t.Errorf("%s: got %s (%s), want %s", read, got.AsClaimed, got.Why(), want)
