@@ -38,3 +38,14 @@ func ownPlan(run *history.Run, s statistics.Statistics) Promises {
 	p.Required = demandsOf(run).all
 	return Promises{p}
 }
+
+// optionalOperations returns a promise for each operation that the user has added to the client, and that the trial has used.
+func optionalOperations(run *history.Run) Promises {
+	return xslices.Map(trial.OptionalOperations(run), func(o trial.OptionalOperation) Promise {
+		p := pending(claims.Works(string(o.Kind)))
+		p.lacks(o.Failing)
+		p.hold(o.Answered, "operation")
+		p.Required = true
+		return p
+	})
+}

@@ -180,6 +180,7 @@ func (c check) decide(found findings) Result {
 	r.Promises = slices.Concat(
 		promises,
 		namedFaults(c.run, r.Coverage),
+		optionalOperations(c.run),
 		ownPlan(c.run, r.Statistics),
 		Promises{counted(claims.TestedEnough, r.Statistics.OK, "operation", r.Vacuous)},
 	)

@@ -158,3 +158,39 @@ func TestElementThatWasAddedTwiceMayBeReadTwice(t *testing.T) {
 		}
 	}
 }
+
+func TestOptionalOperationMustWork(t *testing.T) {
+	for name, c := range map[string]struct {
+		kind    history.Kind
+		at      []time.Duration // when it fails
+		answers bool            // once, at the end
+		want    Conformance
+	}{
+		"never used":                 {history.Delete, nil, false, AsClaimed},
+		"always fails":               {history.Delete, []time.Duration{1, 2, 3}, false, Undecided},
+		"works in the end":           {history.Delete, []time.Duration{1, 2, 3}, true, AsClaimed},
+		"tried only during faults":   {history.Delete, []time.Duration{10, 60, 110}, false, AsClaimed},
+		"a system without that swap": {history.CompareAndSet, []time.Duration{1, 2, 3}, false, AsClaimed},
+	} {
+		run := promisingRun()
+		run.Manifest.Optional = []history.Kind{c.kind}
+		o := history.Operation{Process: 9, Node: "n1", Kind: c.kind, Key: "y", Outcome: history.Fail, Error: "405"}
+		if c.kind == history.CompareAndSet {
+			o.Input = history.Ints(1, 2)
+		}
+		for _, second := range c.at {
+			o.Invoke = second*time.Second + time.Millisecond
+			o.Complete = o.Invoke + time.Millisecond
+			run.History.Operations = append(run.History.Operations, o)
+		}
+		if c.answers {
+			o.Invoke, o.Complete = 5*time.Second, 6*time.Second
+			o.Outcome, o.Error = history.OK, ""
+			read := history.Operation{Process: 9, Node: "n1", Kind: history.Read, Key: "y", Invoke: 161 * time.Second, Complete: 162 * time.Second, Outcome: history.OK}
+			run.History.Operations = append(run.History.Operations, o, read)
+		}
+		if got := Check(t.Context(), run, Register, Options{}); got.AsClaimed != c.want {
+			t.Errorf("%s: got %s (%s), want %s", name, got.AsClaimed, got.Why(), c.want)
+		}
+	}
+}

@@ -166,6 +166,10 @@ func (c cell) checkVerdict(t *testing.T, truth truth, result checker.Result) {
 		}
 	case len(names[obscure]) > 0:
 		t.Logf("may fail: %q", names[obscure])
+	case c.lacksOccasion():
+		if c.promised(t, result) != checker.NotChecked || result.AsClaimed != checker.Undecided {
+			t.Errorf("verdict: got %s, want undecided, because nothing can break the guarantee", result.AsClaimed)
+		}
 	case result.AsClaimed != checker.AsClaimed:
 		t.Errorf("verdict: got %s %q, want a pass", result.AsClaimed, result.Unexpected(c.claim.Claim))
 	}
@@ -175,6 +179,17 @@ func (c cell) checkVerdict(t *testing.T, truth truth, result checker.Result) {
 	if c.defect.noReload && c.claim.loss() != lossAllowed && !truth.restartedAll {
 		t.Error("restart: the claim limits loss, but the data was not read back")
 	}
+}
+
+// lacksOccasion reports whether the workload has none of the operations that could break the cell's guarantee.
+func (c cell) lacksOccasion() bool {
+	switch c.workload.name {
+	case "register with deletes": // It has no compare-and-set.
+		return c.claim.name == history.LinearizableWrites
+	case "lock": // A lock that is not granted may be held.
+		return strings.HasPrefix(c.claim.name, history.UnavailableForAtMost)
+	}
+	return false
 }
 
 // promised returns the status of the promise for the cell's guarantee.

@@ -29,6 +29,9 @@ const Planned = "the workload issues all that it declares"
 // Happens returns the name of the promise that a fault which the user has named is injected.
 func Happens(fault string) string { return "the fault " + fault + " happens" }
 
+// Works returns the name of the promise that an optional operation of the client is answered.
+func Works(operation string) string { return "the client's " + operation + " works" }
+
 // Runs returns the name of a hunt's promise that some trial of a workload tests enough.
 func Runs(workload string) string { return "the " + workload + " workload is tested" }
 
