@@ -103,11 +103,11 @@ func (w *leaseWatch) due(now time.Duration) string {
 	return w.key
 }
 
-// choose selects the lock to ask for. It returns how long that may stay taken, or false if there is none.
-func (w *leaseWatch) choose() (time.Duration, bool) {
+// choose selects the lock to ask for, among those that were granted by a time. It returns how long that may stay taken, or false if there is none.
+func (w *leaseWatch) choose(by time.Duration) (time.Duration, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	key, delay := w.locks.Overdue(w.load.Situation.ClockErrorSince)
+	key, delay := w.locks.Overdue(by, w.load.Situation.ClockErrorSince)
 	if delay > maxClockDelay {
 		key = ""
 	}
@@ -130,9 +130,10 @@ func (w *leaseWatch) await(ctx context.Context, waits limits.Limits) {
 
 // awaitOverdue reports whether the overdue locks were granted in time.
 func (w *leaseWatch) awaitOverdue(ctx context.Context, waits limits.Limits, resumed time.Duration) bool {
-	calm := max(w.load.Recorder.Now(), resumed)
+	began := w.load.Recorder.Now()
+	calm := max(began, resumed)
 	for {
-		limit, overdue := w.choose()
+		limit, overdue := w.choose(began)
 		if !overdue {
 			return true
 		}

@@ -48,11 +48,15 @@ func (l *Locks) Suspect() bool { return l.suspect }
 // Abandon makes a lock overdue, because its holder will never release it.
 func (l *Locks) Abandon(key string) { l.overdue[key] = true }
 
-// Overdue returns the overdue lock for which the clocks explain the least delay, and that delay. The argument returns the delay
-// for a lock that was granted at some time. The key is "" if no lock is overdue.
-func (l *Locks) Overdue(explained func(granted time.Duration) time.Duration) (key string, delay time.Duration) {
+// Overdue returns one of the overdue locks that were granted by a time: that for which the clocks explain the least delay, with
+// that delay. Explained returns the delay for a lock that was granted at some time. The key is "" if there is no such lock.
+func (l *Locks) Overdue(by time.Duration, explained func(granted time.Duration) time.Duration) (key string, delay time.Duration) {
 	for _, candidate := range slices.Sorted(maps.Keys(l.overdue)) {
-		if d := explained(l.granted[candidate]); key == "" || d < delay {
+		granted := l.granted[candidate]
+		if granted > by {
+			continue
+		}
+		if d := explained(granted); key == "" || d < delay {
 			key, delay = candidate, d
 		}
 	}
