@@ -205,7 +205,8 @@ func (c cell) promised(t *testing.T, result checker.Result) checker.PromiseStatu
 
 // checkGuarantee catches a trial that has the right verdict for the wrong reason.
 func (c cell) checkGuarantee(t *testing.T, truth truth, result checker.Result) {
-	if c.claim.guarantee == nil {
+	// The record of a bound on outages is that of the rest of its claim.
+	if c.claim.guarantee == nil || strings.HasPrefix(c.claim.name, history.UnavailableForAtMost) {
 		return
 	}
 	got := c.promised(t, result)

@@ -70,7 +70,8 @@ func recoveryOf(run *history.Run, wait history.Event) *recovery {
 		r.gaps = slices.Insert(r.gaps, 0, plural.And(silent)+" served no requests"+r.when()+r.why()+".")
 	}
 	for _, lapse := range xslices.Filter(lapses, service.Lapse.IsPartOfNode) {
-		if lapse.Falters == 0 {
+		atEveryNode := func(l service.Lapse) bool { return l.Scope == service.Scope{Group: lapse.Group} }
+		if lapse.Falters == 0 && !slices.ContainsFunc(lapses, atEveryNode) {
 			r.checkGroup(lapse)
 		}
 	}
@@ -210,7 +211,7 @@ func (r *recovery) checkNode(node string, s service.Status) (decided bool) {
 
 // checkGroup checks a node that has served only reads or only updates.
 func (r *recovery) checkGroup(l service.Lapse) {
-	if r.wait.Detail != "" || l.Failures < minUnanswered || !r.awaited(l.Node) && l.Group == service.Updates { // the final reads are a wait of their own
+	if l.Failures < minUnanswered || !r.awaited(l.Node) && l.Group == service.Updates { // the final reads are a wait of their own
 		return
 	}
 	text := fmt.Sprintf("answered none of %d %ss after %s, although it served other requests; example error: %s",
