@@ -2,6 +2,7 @@
 # The same system as store.yaml, with a shell script as the client. Requires bash.
 name: python-store-shell
 failover: false
+claims: {survives: kill} # the server does not sync its journal
 program: [python3, "{{.Dir}}/server.py", "{{.Node}}", "{{.Listen}}", "{{.Peers.n1}}", none]
 client: [bash, client.sh]
 workloads: [register, counter]
