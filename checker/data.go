@@ -79,8 +79,7 @@ func (m Model) checkData(ctx context.Context, run *history.Run, claim policy.Pol
 		r.Unsettled = report.Condition()
 		data.diverged = r.addDivergence(ctx, run, claim, data.allowsLoss, report)
 		applicable := claim.Only(func(i int) bool { return row.Refusal(claim.Guarantees()[i].Rules) == "" })
-		bound := claim.Bound(guarantee.OldUpdates | guarantee.CalmForBound)
-		mayBeLate := bound > 0 && report.EndedWithin(bound) // The check of the bound says so.
+		mayBeLate := report.Waited() < claim.Bound(guarantee.OldUpdates|guarantee.CalmForBound)
 		if data.allowsLoss && !applicable.LimitsLoss() && !mayBeLate {
 			data.unexplainedLoss = report.Severe(ctx)
 			data.severe = r.checkUnexplainedLoss(run, claim, data.unexplainedLoss)

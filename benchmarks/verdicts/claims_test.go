@@ -85,7 +85,7 @@ func (c claim) breaches(t truth) map[string]fact {
 	}
 	if c.guarantee != nil && c.loss() == lossAllowed && len(t.lost.all) > 0 {
 		byFailover := t.store.defect.splitBrain > 0
-		lostAll := t.store.defect.name == "empty restart" && t.workload.has(sets)
+		lostAll := t.store.defect.name == "empty restart" && t.workload.name == "set"
 		found["no failover explains a loss"] = factOf(!byFailover, lostAll)
 	}
 	if t.workload.has(sets) && !c.allows(duplicated) {

@@ -171,12 +171,12 @@ var scenarioCells = map[string]struct {
 	"counts keys at the end":    {afterFault(errReplica, "n3"), countKeysAtEnd, "", fail, "an unexpected violation (no recovery)", 2},
 	"assertion fails once":      {afterFault(errReplica, "n3"), failOnce, "", fail, "a rare defect", 1},
 
-	"own write across nodes":  {acceptAll, acrossNodes, "read your writes", pass, "not checked (read your writes)", 1},
-	"no write at all":         {acceptAll, readAndFault, "read your writes", pass, "not checked (read your writes)", 1},
+	"own write across nodes":  {acceptAll, acrossNodes, "read your writes", pass, `not tested "read your writes"`, 1},
+	"no write at all":         {acceptAll, readAndFault, "read your writes", pass, `not tested "read your writes"`, 1},
 	"own write at one node":   {acceptAll, atOneNode, "read your writes", pass, "sessions across nodes", 1},
 	"monotonic at one node":   {acceptAll, atOneNode, "monotonic reads", pass, "each node has its own (monotonic reads)", 1},
-	"causal across nodes":     {acceptAll, acrossNodes, "causal", pass, "not checked (causal)", 1},
-	"sequential across nodes": {acceptAll, acrossNodes, "sequential", pass, "not checked (sequential)", 1},
+	"causal across nodes":     {acceptAll, acrossNodes, "causal", pass, `not tested "causal"`, 1},
+	"sequential across nodes": {acceptAll, acrossNodes, "sequential", pass, `not tested "sequential"`, 1},
 	"sequential at one node":  {acceptAll, atOneNode, "sequential", pass, "each node has its own (sequential)", 1},
 }
 

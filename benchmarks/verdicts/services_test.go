@@ -62,12 +62,12 @@ var serviceCells = map[string]serviceCell{
 	"no successor":            {service{unled: true}, "set", "one leader", "", fail, "no node said that it led"},
 	"only a deposed leader":   {service{unled: true, overlap: 20 * time.Second}, "none", "one leader within 30s", "", fail, "no node said that it led"},
 	"no successor, unclaimed": {service{unled: true}, "none", "", "", fail, "no recovery"},
-	"no fault, no change":     {service{unled: true, overlap: forever}, "none", "one leader", "none", pass, "not checked (one leader)"},
+	"no fault, no change":     {service{unled: true, overlap: forever}, "none", "one leader", "none", undecided, "cannot check one leader"},
 
 	"overlap, status fails":      {service{overlap: 7 * time.Second, fails: true}, "none", "one leader within 5s", "", undecided, "may both have led"},
 	"overlap, status hangs":      {service{overlap: 8 * time.Second, hangs: 1500 * time.Millisecond}, "none", "one leader within 5s", "", undecided, "may both have led"},
 	"short overlap, fails":       {service{overlap: 3 * time.Second, fails: true}, "none", "one leader within 5s", "", pass, "kept is 2."},
-	"handover, status hangs":     {service{hangs: time.Minute}, "none", "one leader", "", pass, "the leader query failed at one of them"},
+	"handover, status hangs":     {service{hangs: time.Minute}, "none", "one leader", "", undecided, "the leader query failed at one of them"},
 	"return, no is an error":     {service{returns: 8 * time.Second, errorForNo: true}, "none", "one leader within 5s", "", pass, "kept is 0.000 s"},
 	"return, status was slow":    {service{returns: 8 * time.Second, hangs: 1500 * time.Millisecond}, "none", "one leader within 5s", "", pass, "kept is 0."},
 	"return, after being killed": {service{returns: 8 * time.Second, hangs: time.Minute}, "none", "one leader within 1s", "kill:n1:for=4s", pass, "kept is 0."},
@@ -82,7 +82,7 @@ var serviceCells = map[string]serviceCell{
 	"twice, allowed":     {service{repeat: time.Second}, "set", "at least once", "", pass, "ran more than once"},
 	"twice":              {service{repeat: time.Minute}, "set", "exactly once", "", fail, "done twice"},
 	"twice, much later":  {service{repeat: time.Hour}, "set", "exactly once within 2h", "", fail, "done twice"},
-	"twice, not claimed": {service{repeat: time.Nanosecond}, "set", "converges", "", pass, `claim "exactly once"`},
+	"twice, not claimed": {service{repeat: time.Nanosecond}, "set", "converges", "", fail, `Allow: []string{"duplicate elements"}`},
 
 	"lease":               {service{lease: time.Second}, "lock", "lock lease of 1s", "", pass, "no violations"},
 	"lease not declared":  {service{lease: time.Second}, "lock", "", "", fail, "claim its lease"},

@@ -39,8 +39,8 @@ func (d Description) brief(knownFindings string) summary.Summary {
 	if len(r.Findings) > 0 {
 		s.NameHeld(r.Promises)
 	}
-	for _, w := range d.warnings {
-		s.Add("note", w.text)
+	if d.nondeterminism != "" {
+		s.Add("note", d.nondeterminism)
 	}
 	switch s.Verdict {
 	case summary.Fail:

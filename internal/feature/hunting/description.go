@@ -25,9 +25,9 @@ type Description struct {
 	reason   string // for the verdict
 	lost     string // in all seeds; empty unless updates were lost
 	findings []describedFinding
-	// Warnings do not change the verdict. Known has the known findings, and what the seeds have avoided.
-	warnings []warning
-	known    rows
+	// Nondeterminism is empty unless two runs of a seed have differed. Known has the known findings, and what the seeds have avoided.
+	nondeterminism string
+	known          rows
 	// These say what was not tested: what every seed left out, sometimes assertions, sorts of trial, and fault families.
 	untested, neverHeld, gaps, unused []string
 	// These have the figures about leaders, about all violations, and about code and determinism.
@@ -39,11 +39,6 @@ type describedFinding struct {
 	Finding
 	headline string
 	notes    rows
-}
-
-type warning struct {
-	text    string
-	example *Example // nil unless a run was saved
 }
 
 // A setback counts the trials that did not contribute to the verdict in one way.
@@ -68,11 +63,14 @@ func (r rows) lines() []string {
 // Describe puts a result into words.
 func Describe(r Result) Description {
 	d := Description{
-		result: r, reason: r.reason(), findings: xslices.Map(r.Findings, r.describeFinding), warnings: r.warnings(),
+		result: r, reason: r.reason(), findings: xslices.Map(r.Findings, r.describeFinding),
 		known: slices.Clone(r.known), gaps: r.gaps(), leaders: r.leaders(), coverage: r.coverage(),
 		setbacks: []setback{
 			{"could not be run", "could not run", r.NotRun}, {"inconclusive", "undecided", r.Undecided}, {"tested too little", "too little", r.Vacuous},
 		},
+	}
+	if r.Nondeterminism != "" {
+		d.nondeterminism = worker.NotDeterministic + ": " + r.Nondeterminism
 	}
 	if r.LostCommits > 0 {
 		d.lost = summary.Lost(r.LostCommits)
@@ -160,16 +158,6 @@ func (r Result) describeFinding(f Finding) describedFinding {
 		d.notes.add("also seen as", fmt.Sprintf("%s, with seed %d, in %s", other.Title(), other.Trial.Seed, other.Dir))
 	}
 	return d
-}
-
-func (r Result) warnings() (all []warning) {
-	if r.Nondeterminism != "" {
-		all = append(all, warning{text: worker.NotDeterministic + ": " + r.Nondeterminism})
-	}
-	if r.episodes != nil && r.episodes.sharedTerm != "" && r.Conformance() != checker.NotAsClaimed {
-		all = append(all, warning{text: r.episodes.sharedTerm})
-	}
-	return all
 }
 
 func (r Result) gaps() (clauses []string) {

@@ -20,7 +20,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
 )
 
 // An episodeTally counts the combinations of choices that have taken effect in a hunt's episodes.
@@ -35,8 +34,6 @@ type episodeTally struct {
 	failures     map[episode.Choice]map[string]int
 	read, unread map[string]int // how often each victim has been made the leader and read, and how often that has failed
 	sawSnapshot  bool
-	// sharedTerm is the warning about the first trial in which several nodes have logged their election for one term.
-	sharedTerm string
 }
 
 func newEpisodeTally() *episodeTally {
@@ -49,13 +46,9 @@ func newEpisodeTally() *episodeTally {
 }
 
 // add counts the episodes of a run directory.
-func (t *episodeTally) add(dir string, seed uint64) {
+func (t *episodeTally) add(dir string) {
 	events, _ := eventfile.Read(filepath.Join(dir, history.NemesisFile)) // What cannot be read only lowers the counts.
 	for _, e := range events {
-		if e.Type == leadership.SharedTermEvent && t.sharedTerm == "" {
-			const format = "With seed %d, %s each logged that they were elected leader for %s. Repeat that seed to see why this did not fail it."
-			t.sharedTerm = fmt.Sprintf(format, seed, plural.And(xslices.Distinct(e.Nodes)), e.Detail)
-		}
 		switch cue.Of(e) {
 		case cue.End:
 			t.addEpisode(e)

@@ -11,7 +11,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/record/episode"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
 )
 
 func endOf(word, reason string) history.Event {
@@ -52,7 +51,7 @@ func TestOnlyEpisodesThatTookEffectAreCovered(t *testing.T) {
 	tally.add(runWith(t, "no snapshot found",
 		endOf("episode:leader:kill", ""), endOf("episode:leader:kill", ""), endOf("episode:leader:pause", "pause was skipped"),
 		cue.Read.At("n1"), cue.Unread.At("n1", "n3"),
-	), 1)
+	))
 	const want = "2 took effect, with 15 of 25 possible pairs of choices; 1 of 3 attempts to make an affected node the leader and read its data succeeded"
 	if got := tally.headline(); got != want {
 		t.Errorf("got %q, want %q", got, want)
@@ -66,16 +65,8 @@ func TestOnlyEpisodesThatTookEffectAreCovered(t *testing.T) {
 		t.Errorf("got the grid %q", byOutage)
 	}
 
-	tally.add(runWith(t, "[INFO] raft: Installed remote snapshot"), 2)
+	tally.add(runWith(t, "[INFO] raft: Installed remote snapshot"))
 	if gaps := tally.gaps(); len(gaps) != 2 {
 		t.Errorf("after a snapshot, got the gaps %q", gaps)
-	}
-}
-
-func TestAHuntWarnsOfASharedTerm(t *testing.T) {
-	r := Result{episodes: newEpisodeTally()}
-	r.episodes.add(runWith(t, "", history.Event{Type: leadership.SharedTermEvent, Nodes: []string{"n1", "n3"}, Detail: "term 2"}), 7)
-	if got := r.warnings(); len(got) != 1 || !strings.HasPrefix(got[0].text, "With seed 7, n1 and n3 each logged that they were elected leader for term 2.") {
-		t.Errorf("got the warnings %+v", got)
 	}
 }

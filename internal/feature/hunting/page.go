@@ -98,12 +98,8 @@ func (d Description) page(seeds findings.Tally) findings.Hunt {
 			}
 		}
 	}
-	for _, w := range d.warnings {
-		group := findings.Group{Title: "note", Sentence: w.text}
-		if e := w.example; e != nil {
-			group = findings.Group{Title: group.Title, Notes: []string{w.text}, Sentence: e.Violation.Sentence, Dir: e.Dir, Commands: []string{e.Command}}
-		}
-		page.Groups = append(page.Groups, group)
+	if d.nondeterminism != "" {
+		page.Groups = append(page.Groups, findings.Group{Title: "note", Sentence: d.nondeterminism})
 	}
 	page.NotTested = slices.Concat(d.untested, d.neverHeld, d.gaps, d.unused, d.setbackLines())
 	page.Coverage = slices.Concat(d.coverage, d.leaders, d.known).lines()

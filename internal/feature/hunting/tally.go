@@ -106,7 +106,7 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 		return "", run.NoManifest
 	}
 	t.Trials++
-	t.episodes.add(run.Dir, run.Trial.Seed)
+	t.episodes.add(run.Dir)
 	t.code.AddTrial(filepath.Join(run.Dir, history.LogsDir))
 	violations := run.Result.Foremost(manifest.Claim)
 	unexpected := run.Result.Unexpected(manifest.Claim)

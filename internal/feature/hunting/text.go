@@ -64,9 +64,7 @@ func (d Description) overview() string {
 	for _, note := range r.notes {
 		all.add("note", note)
 	}
-	for _, w := range d.warnings {
-		all.add("note", w.text)
-	}
+	all.add("note", d.nondeterminism)
 	all = append(all, d.coverage...)
 	if code := r.Code; code != nil {
 		first := func(names []string) string { return strings.Join(names[:min(len(names), unreachedInSummary)], ", ") }
