@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/service"
-
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
@@ -16,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 	"github.com/rashomon-io/rashomon/internal/record/backoff"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 

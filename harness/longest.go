@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/service"
-
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
@@ -13,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // Longest returns an upper bound on the time that the trial spends on its phases and on waiting

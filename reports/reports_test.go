@@ -18,9 +18,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/rashomon-io/rashomon/reports/internal/comparison"
-	"github.com/rashomon-io/rashomon/reports/internal/view"
-
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -29,6 +26,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/reports/internal/comparison"
+	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files in testdata")

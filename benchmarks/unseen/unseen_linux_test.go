@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/goccy/go-yaml"
+
 	"github.com/rashomon-io/rashomon/benchmarks/internal/hunts"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"

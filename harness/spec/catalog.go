@@ -10,9 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/internal/record/requested"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
-
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -25,6 +22,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/record/requested"
+	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )

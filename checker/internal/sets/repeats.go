@@ -5,14 +5,13 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
-
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
+	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 

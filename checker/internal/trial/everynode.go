@@ -6,13 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
-
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )

@@ -1,8 +1,6 @@
 package trial
 
 import (
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
-
 	"cmp"
 	"fmt"
 	"math"
@@ -17,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"

@@ -1,8 +1,6 @@
 package trial
 
 import (
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
-
 	"cmp"
 	"fmt"
 	"slices"
@@ -14,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/calm"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"

@@ -6,19 +6,18 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
-
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
+	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/record/rowof"
 	"github.com/rashomon-io/rashomon/internal/record/topology"
+	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // CheckSharedTerms checks the terms that several nodes have logged as theirs, or have claimed in their answers to the leader

@@ -7,10 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/checker/internal/locks"
-
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/leaks"
+	"github.com/rashomon-io/rashomon/checker/internal/locks"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"

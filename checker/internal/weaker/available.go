@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/topology"
-
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -20,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 

@@ -5,9 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
-
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/record/defaults"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
