@@ -70,7 +70,7 @@ func (r *run) assembleLoad(sessions []*clientload.Session) {
 		Roles:      t.layout.Roles,
 		TCPBackoff: backoff.Applies(t.World.Name()),
 		Sparing:    r.sparesOperations(),
-		Observers:  t.observerCount(), RoutesUpdates: t.heartbeat() != nil,
+		Observers:  t.observerCount(), RoutesUpdates: t.routesUpdates(),
 		NodeAt: func(address string) cluster.Node {
 			return nodeAt(address, r.members, t.Target.Ports, r.programs.place.Load())
 		},
@@ -121,4 +121,10 @@ func (r *run) assembleLoad(sessions []*clientload.Session) {
 	if t.Timeouts.Failover == 0 {
 		r.pacer.recoveryTimeout = r.recovery.Patience
 	}
+}
+
+// routesUpdates reports whether a node that refuses updates may be taken for a replica. That would hide the refusals of one
+// that must answer.
+func (t *trialPlan) routesUpdates() bool {
+	return t.heartbeat() != nil && t.policy.Available() != history.OnEveryNode
 }

@@ -110,7 +110,8 @@ func TestNamesOfWrongSetReads(t *testing.T) {
 		want  anomaly.Name // that fails the run
 	}{
 		{[]int64{2}, history.Claim{Forbid: []string{"duplicate elements"}}, ""},
-		{[]int64{2, 2}, history.Claim{}, ""},
+		{[]int64{2, 2}, history.Claim{}, anomaly.DuplicateElements},
+		{[]int64{2, 2}, history.Claim{Allow: []string{"duplicate elements"}}, ""},
 		{[]int64{2, 2}, history.Claim{Forbid: []string{"duplicate elements"}}, anomaly.DuplicateElements},
 		{[]int64{1, 2}, history.Claim{Allow: []string{"stale read"}}, anomaly.Resurrected},
 		{[]int64{1, 2}, history.Claim{Allow: []string{"lost commit"}}, ""},

@@ -48,15 +48,17 @@ func (r *recovery) checkOutages() {
 				limit, sentence.Seconds(outage.From), what, sentence.Seconds(outage.Length()), exampleError(run, outage)))
 			return
 		}
-		if lapse, found := longLapse(run, w.Within(service.Span{To: end}), limit); found && w.To < end {
-			when := fmt.Sprintf(" in the %v before %s, while all nodes were running and all links were up", limit, sentence.Seconds(w.To))
-			add("", min(lapse.Last.From, w.To-1), describeKind(lapse, when))
-			return
-		}
-		if share, found := longFaltering(run, w.Within(service.Span{To: end}), limit); found && w.To < end {
-			add("", w.To-1, fmt.Sprintf("%s did not recover within %v, while all nodes were running and all links were up: %s",
-				cmp.Or(share.Node, "The system"), limit, describeShare(share, "it")))
-			return
+		for _, part := range checkedParts(run, w.Span, limit) {
+			if lapse, found := longLapse(run, part, limit); found {
+				when := fmt.Sprintf(" in the %v before %s, while all nodes were running and all links were up", limit, sentence.Seconds(part.To))
+				add("", min(lapse.Last.From, part.To-1), describeKind(lapse, when))
+				return
+			}
+			if share, found := longFaltering(run, part, limit); found {
+				add("", part.To-1, fmt.Sprintf("%s did not recover within %v, while all nodes were running and all links were up: %s",
+					cmp.Or(share.Node, "The system"), limit, describeShare(share, "it")))
+				return
+			}
 		}
 	}
 	if !r.waited() || wait.Detail != "" || r.total {
@@ -75,6 +77,18 @@ func (r *recovery) checkOutages() {
 		}
 		return
 	}
+}
+
+// checkedParts returns the parts of a window without faults at whose ends a node must not have been failing for the limit: all
+// of it, and its beginning, after which the node may have recovered too late.
+func checkedParts(run *history.Run, window service.Span, limit time.Duration) []service.Span {
+	const margin = 2 * time.Second // for the failures to begin
+	parts := []service.Span{window}
+	if early := window.From + limit + margin; early < window.To && run.Manifest.Defaults.Has(defaults.ComesBack) {
+		parts = append(parts, service.Span{From: window.From, To: early})
+	}
+	end := service.LoadEnd(run)
+	return xslices.Filter(parts, func(part service.Span) bool { return part.To < end })
 }
 
 // longLapse returns a node or a kind of request that had been failing for longer than the limit at the end of a window.
