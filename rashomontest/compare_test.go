@@ -26,7 +26,7 @@ func TestComparePassesSystemsThatKeepTheirClaims(t *testing.T) {
 	setFlag(t, "rashomon.seed", "3")
 	setFlag(t, "rashomon.seeds", "2")
 	r, strict, weak := record(t), replicated(false), replicated(true)
-	weak.Allow, weak.Nodes, weak.Faults = []string{"stale read", "lost commit"}, 0, ""
+	weak.Allow, weak.Nodes, weak.Faults = []string{"stale read", "lost commit", "replica diverged"}, 0, ""
 	weak.Rate, strict.Duration = 300, 12*time.Second
 	rashomontest.Compare(r, strict, weak)
 	if r.failures.Len() > 0 {

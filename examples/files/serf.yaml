@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
 # A set whose elements spread as Serf events, which are gossiped over UDP. Requires serf.
 name: serf
-claims: {cap: AP, expect: [stale read, lost commit]} # events are delivered late, or not at all
+claims: {cap: AP, expect: [stale read, lost commit, replica diverged]} # events are delivered late, or not at all
 failover: false
 trial: {workload: set, nemesis: partition, rate: 20}
 program:
