@@ -174,7 +174,7 @@ func OfNoSync() (expect []string) { return append(OfLoss(), string(NoRestart)) }
 // and votes: they log that something is wrong, and none of Raft's properties is sure.
 func OfLostLog() (expect []string) {
 	return append(OfNoSync(), texts([]Name{LogPattern, ElectionSafety, LeaderAppendOnly, LogMatching, LeaderCompleteness, StateMachineSafety,
-		CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, MembersDiffer})...)
+		CommitTruncated, StateDivergence, TermWentBack, NoCatchUp, MembersDiffer, Diverged})...)
 }
 
 func texts(names []Name) []string {
