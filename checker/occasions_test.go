@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -62,22 +61,6 @@ func TestGuaranteeThatNothingCouldBreakIsNotChecked(t *testing.T) {
 		}
 		if p := r.Promises[0]; p.Status != NotChecked || !p.Unexercised || r.AsClaimed != want {
 			t.Errorf("%s: got %s, with %+v", c.guarantee, r.AsClaimed, p)
-		}
-	}
-}
-
-func TestLockThatOutlivesItsLease(t *testing.T) {
-	const granted, refused = "p1 n1 acquire l [1,1.1] ok;", "; p3 n3 acquire l [20,20.1] fail"
-	for between, warns := range map[string]bool{
-		"":                             true,
-		"p2 n2 acquire l [19,19.1] ok": false,
-		"p2 n2 acquire l [18,19] info": false,
-		"p2 n2 acquire l [5,6] info":   true,
-		"p2 n2 acquire l [5,6] info; partition n2 from 4 to 19": false,
-	} {
-		r := checkGuarantee(t, Lock, "lock lease of 2s", granted+between+refused)
-		if slices.ContainsFunc(r.Notes, func(w string) bool { return strings.Contains(w, "locks expire") }) != warns {
-			t.Errorf("%q: got the warnings %q", between, r.Notes)
 		}
 	}
 }

@@ -43,7 +43,9 @@ func TestScanAntithesis(t *testing.T) {
 	} {
 		tally := NewTally(nil, nil)
 		err := tally.ScanAntithesis("n1", strings.NewReader(c.output))
-		if all, reasons := tally.Result(); err != nil || fmt.Sprint(all, len(reasons)) != c.want {
+		all, reasons := tally.Result()
+		got := strings.ReplaceAll(fmt.Sprint(all, len(reasons)), " [] ", " ") // without the empty OtherNodes
+		if err != nil || got != c.want {
 			t.Errorf("%s: got %v, %q, %v; want %s", name, all, reasons, err, c.want)
 		}
 	}

@@ -67,15 +67,6 @@ func flagsOf(trials []spec.Trial) string {
 	return text.String()
 }
 
-// runWithResult returns a run directory that has only a result.
-func runWithResult(t *testing.T, result string) string {
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, history.ResultFile), []byte(result), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
-
 // wantPossible requires that each trial's faults can be injected.
 func wantPossible(t *testing.T, c Config, trials []spec.Trial) {
 	t.Helper()

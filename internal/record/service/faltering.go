@@ -3,6 +3,7 @@ package service
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -178,6 +179,9 @@ func (l *Ledger) faltering(node string, since time.Duration) (Lapse, bool) {
 		if share < l.roles.failureLimit(scope)*awaitedShare {
 			continue
 		}
+		if share < nearlyAll && l.lostWholeKind(scope, since) { // That has its own rule, which knows of roles.
+			continue
+		}
 		lapse := l.lapse(scope, since)
 		recent := e.steadiness.since(since)
 		stopped := recent.comebacks() < minComebacks
@@ -193,6 +197,16 @@ func (l *Ledger) faltering(node string, since time.Duration) (Lapse, bool) {
 		return lapse, true
 	}
 	return Lapse{}, false
+}
+
+// lostWholeKind reports whether a node has stopped serving one kind of a group of requests altogether.
+func (l *Ledger) lostWholeKind(group Scope, since time.Duration) bool {
+	const enough = 10 // failures in a row, which a node that fails only some requests seldom has
+	return group.Kind == "" && slices.ContainsFunc(l.kinds, func(kind Scope) bool {
+		kind.Node = group.Node
+		status := l.find(kind).status(since)
+		return kind.Group == group.Group && status.State == NotServed && status.ServedBefore && status.Failures >= enough
+	})
 }
 
 // steadyScopes returns the scopes of a node that have to be steady.
