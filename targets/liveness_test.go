@@ -53,7 +53,7 @@ func TestSingleProposerMakesNoProgress(t *testing.T) {
 	trial := livenessTrial(t, "paxos:proposers=1", "kill:n1")
 	_, result := nodetest.Run(t, trial)
 	nodetest.WantAsClaimed(t, result)
-	if warnings := strings.Join(result.Notes, "\n"); !strings.Contains(warnings, "liveness check was skipped: paxos proposers=1 does not claim") {
+	if warnings := strings.Join(result.Notes, "\n"); !strings.Contains(warnings, "liveness check was skipped: paxos proposers=1 declares that it has no failover") {
 		t.Errorf("warnings without the claim: %q", warnings)
 	}
 
