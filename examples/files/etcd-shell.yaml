@@ -26,4 +26,6 @@ leader:
   http: POST /v3/maintenance/status
   body: '{}'
   answer: '{{if eq .Reply.leader .Reply.header.member_id}}ok {{.Reply.raftTerm}}{{else}}no{{end}}'
-logs: {patterns: ['"level":"(panic|fatal)"']}
+logs:
+  patterns: ['"level":"(panic|fatal)"']
+  ignore: [input/output error, no space left on device] # a member gives up when its disk fails

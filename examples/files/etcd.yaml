@@ -56,4 +56,6 @@ members:
     answer: 'ok {{range .Reply.members}}{{index .peerURLs 0}}={{.ID}} {{end}}'
   join: {http: POST /v3/cluster/member/add, body: '{"peerURLs": ["http://{{.Member.Ports.peer}}"]}'}
   leave: {http: POST /v3/cluster/member/remove, body: '{"ID": "{{.Member.ID}}"}'}
-logs: {patterns: ['"level":"(panic|fatal)"']}
+logs:
+  patterns: ['"level":"(panic|fatal)"']
+  ignore: [input/output error, no space left on device] # a member gives up when its disk fails

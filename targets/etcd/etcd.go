@@ -184,6 +184,7 @@ func Target(options Options) harness.Target {
 		Open:        options.open,
 		Leader:      leader,
 		LogPatterns: []*regexp.Regexp{corruption},
+		IgnoreLogs:  []*regexp.Regexp{failedDisk},
 		Elected:     elected,
 		Join:        all.join,
 		Leave:       all.leave,
@@ -203,6 +204,9 @@ var elected = regexp.MustCompile(` became leader at term (\d+)`)
 // corruption is what a member logs that panics, gives up, or finds its log or its
 // peers' data to be not what it wrote.
 var corruption = regexp.MustCompile(`"level":"(panic|fatal)"|found data inconsistency with peers|etcdserver: corrupt cluster|Was the raft log corrupted|walpb: crc mismatch`)
+
+// failedDisk is how a member announces that it gives up because its disk has failed. The exit still needs a fault to explain it.
+var failedDisk = regexp.MustCompile(`"level":"(panic|fatal)".*(input/output error|no space left on device)`)
 
 // program runs one member. What is in its data directory wins over the flags
 // about the first cluster, so a restart needs no others.

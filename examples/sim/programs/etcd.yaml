@@ -101,4 +101,6 @@ maintenance:
     - {http: POST /v3/maintenance/status, body: '{}', answer: 'ok {{.Reply.header.revision}}'}
     - {http: POST /v3/kv/compaction, body: '{"revision": "{{.Previous}}", "physical": true}'}
   defrag: {http: POST /v3/maintenance/defragment, body: '{}'}
-logs: {patterns: ['"level":"(panic|fatal)"']}
+logs:
+  patterns: ['"level":"(panic|fatal)"']
+  ignore: [input/output error, no space left on device] # a member gives up when its disk fails
