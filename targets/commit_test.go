@@ -1,6 +1,7 @@
 package targets_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -35,8 +36,9 @@ func TestCommitment(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			families := time.Duration(len(strings.Split(c.faults, ","))) // Each of them must get its turn.
 			_, result := nodetest.Run(t, harness.Trial{
-				Target: system, Workload: c.workload, Nemesis: attack, Quiet: 300 * time.Millisecond, Duration: 3 * time.Second, Recovery: 500 * time.Millisecond,
+				Target: system, Workload: c.workload, Nemesis: attack, Quiet: 300 * time.Millisecond, Duration: families * 3 * time.Second, Recovery: 500 * time.Millisecond,
 				Concurrency: 10, Rate: 200, Timeout: time.Second,
 			})
 			nodetest.WantAsClaimed(t, result)
