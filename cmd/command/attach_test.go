@@ -127,9 +127,13 @@ func TestAttach(t *testing.T) {
 			t.Errorf("%v without consent: %v, %s", without, err, said)
 		}
 	}
-	said, err := attached(t, file, runs, "--consent", "staging", "--nemesis", "pause,partition", "--duration", "4s").CombinedOutput()
+	said, err := attached(t, file, filepath.Join(dir, "paused"), "--consent", "staging", "--nemesis", "pause", "--duration", "4s").CombinedOutput()
 	if err != nil || !strings.Contains(string(said), "PASS: no violations found") {
 		t.Errorf("%v: %s", err, said)
+	}
+	said, err = attached(t, file, runs, "--consent", "staging", "--nemesis", "pause,partition", "--duration", "4s").CombinedOutput()
+	if exit, ok := err.(*exec.ExitError); !ok || exit.ExitCode() != exitUndecided || !strings.Contains(string(said), "No partition fault was injected") {
+		t.Errorf("with a fault that the cluster has no commands for: %v: %s", err, said)
 	}
 	allAnswer(t, c)
 	recorded, err := history.ReadRun(runs)
