@@ -109,7 +109,7 @@ func TestCheckRunsProcessesWithoutTestMain(t *testing.T) {
 	_, run := userModule(t)
 	run("go test -run TestProcesses", true)
 	run("STORE_BUG=forget go test -run TestProcesses", false, "FAIL: store has ")
-	run("rm -r testdata && go test -run TestProcesses -timeout 2s", false, "INCONCLUSIVE: ", "-timeout")
+	run("rm -r testdata && go test -run TestProcesses -timeout 16s -duration 1m", false, "INCONCLUSIVE: ", "-timeout")
 }
 
 func TestCheckPassesTheTestsFlagsToWorkersAndNodes(t *testing.T) {

@@ -24,6 +24,7 @@ import (
 )
 
 var bug = flag.String("bug", os.Getenv("STORE_BUG"), "the planted bug")
+var duration = flag.Duration("duration", 3*time.Second, "how long TestProcesses injects faults")
 
 func TestStore(t *testing.T) {
 	fmt.Println("output before the hunt must not disturb the workers")
@@ -42,7 +43,7 @@ func TestExplained(t *testing.T) {
 
 func TestProcesses(t *testing.T) {
 	hunt.Check(t, harness.Trial{
-		Target: target(*bug), World: process.World(), Nodes: 1, Seed: 1, Nemesis: nemesis.Kills(), Duration: 3 * time.Second,
+		Target: target(*bug), World: process.World(), Nodes: 1, Seed: 1, Nemesis: nemesis.Kills(), Duration: *duration,
 	}, hunt.Options{Seeds: 1})
 }
 
