@@ -85,10 +85,12 @@ func TestIdleDeletesAreFoundOrListed(t *testing.T) {
 		percent           int
 		guarantee, unused string
 	}{
-		{"register", 0, history.Linearizable, "(delete)"},
+		{"register", -1, history.Linearizable, "(delete)"},
+		{"register", 0, history.Linearizable, ""},
 		{"register", 25, history.Linearizable, ""},
 		{"register", 25, history.LinearizableWhenHealthy, ""},
-		{"set", 0, history.Linearizable, "(remove)"},
+		{"set", -1, history.Linearizable, "(remove)"},
+		{"set", 0, history.Linearizable, ""},
 		{"set", 25, history.Linearizable, ""},
 		{"set", 25, history.LinearizableWhenHealthy, ""},
 		{"set", 0, history.AddWins, ""},
