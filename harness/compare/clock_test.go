@@ -43,7 +43,7 @@ func smallLWW() harness.Target {
 }
 
 // Only a wrong clock makes this store lose a write to an earlier one.
-func TestClockCaseCountsOnlyIfRequested(t *testing.T) {
+func TestClockCaseCounts(t *testing.T) {
 	testtier.Full(t, "simulates trials")
 	strict := smallLWW()
 	strict.Claim = history.Claim{Expect: []string{"stale read", "disorder"}, Guarantees: []string{history.Converges}, Forbid: []string{"lost commit"}}
@@ -52,8 +52,8 @@ func TestClockCaseCountsOnlyIfRequested(t *testing.T) {
 	result, text := compareUnder(t, spec.DefaultNemesis, strict)
 	cases := result.Comparison.Systems[0].Cases
 	i := slices.IndexFunc(cases, func(c reports.Case) bool { return c.Family == history.FamilyClock.Name })
-	if i < 0 || cases[i].Lost.Certain == 0 || result.AsClaimed != checker.AsClaimed || !strings.Contains(text, "add clock to the faults") {
-		t.Errorf("by default, want a pass and a clock case with losses; got %s", text)
+	if i < 0 || cases[i].Lost.Certain == 0 || result.AsClaimed != checker.NotAsClaimed || !strings.HasPrefix(text, "FAIL: ") {
+		t.Errorf("by default, want a broken claim and a clock case with losses; got %s", text)
 	}
 	if result, text = compareUnder(t, "partition,clock", strict); result.AsClaimed != checker.NotAsClaimed {
 		t.Errorf("with clock faults, want a broken claim; got %s", text)

@@ -120,5 +120,5 @@ func (c Comparison) warnings() []string {
 			warnings = append(warnings, note)
 		}
 	}
-	return slices.Concat(warnings, c.overloadNote(), c.clockNotes(), c.workloadNote(), c.scheduleNotes())
+	return slices.Concat(warnings, c.overloadNote(), c.workloadNote(), c.scheduleNotes())
 }

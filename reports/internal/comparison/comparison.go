@@ -128,7 +128,6 @@ type System struct {
 	lags                 service.Lags    // of the run with the greatest
 	stalls               []time.Duration // of the harness itself
 	overloaded           time.Duration   // as in measure.Figures
-	clockNote            string          // on what an unrequested clock case found
 	missing, clientDoubt []string        // the lines of NotTested about cases, and about the client
 	timing               string
 	compared             int // the runs that count for the figures
@@ -233,7 +232,7 @@ func newSystemOf(tried Tried, runs []view.Cleaned) System {
 	if len(runs) == 0 {
 		return s
 	}
-	judged := s.withoutClockCase(withoutMeasurement(runs))
+	judged := withoutClockCase(withoutMeasurement(runs))
 	s.Name, s.Claim, s.shown = judged[0].Name(), view.Admission(judged[0]), judged[0]
 	s.worst, s.Nodes = judged[0], len(judged[0].Run.Manifest.Nodes)
 	compared := slices.DeleteFunc(slices.Clone(judged), func(e view.Cleaned) bool { return isMeasurement(e) || isClockCase(e) })

@@ -67,10 +67,6 @@ func (s System) keptInWords() string {
 	return text
 }
 
-func (c Comparison) clockNotes() []string {
-	return xslices.FilterMap(c.Systems, func(s System) (string, bool) { return s.clockNote, s.clockNote != "" })
-}
-
 func (c Comparison) workloadNote() []string {
 	if !slices.ContainsFunc(c.Systems, func(s System) bool { return s.unclassified }) {
 		return nil
@@ -83,7 +79,7 @@ func (c Comparison) scheduleNotes() []string {
 }
 
 func (c Comparison) notes() []string {
-	notes := c.clockNotes()
+	var notes []string
 	for _, s := range c.Systems {
 		if note, _ := s.leaderNote(); note != "" {
 			notes = append(notes, note)

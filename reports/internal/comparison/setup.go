@@ -8,7 +8,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/requested"
 	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
@@ -102,25 +101,16 @@ func withoutMeasurement(runs []view.Cleaned) []view.Cleaned {
 	return others
 }
 
-// withoutClockCase returns the runs that count for the verdict. A clock case beside other runs does so only if those were
-// asked for clock faults and it has broken the claim. Otherwise a note says what it found.
-func (s *System) withoutClockCase(runs []view.Cleaned) []view.Cleaned {
+// withoutClockCase returns the runs that count for the verdict. A clock case beside other runs does so only if it has
+// broken the claim.
+func withoutClockCase(runs []view.Cleaned) []view.Cleaned {
 	others := slices.DeleteFunc(slices.Clone(runs), isClockCase)
 	if len(others) == 0 {
 		return runs
 	}
-	named := slices.ContainsFunc(others[0].Run.Manifest.RequestedFaults, func(f requested.Family) bool { return isOnClocks(f.Name) })
-	for _, entry := range xslices.Filter(runs, isClockCase) {
-		switch names := entry.Unclean.Result.Unexpected(entry.Unclean.Run.Manifest.Claim); {
-		case entry.Result.AsClaimed != checker.NotAsClaimed:
-		case named:
-			others = append(others, entry)
-		case !slices.ContainsFunc(others, func(o view.Cleaned) bool { return o.Result.AsClaimed == checker.NotAsClaimed }):
-			s.clockNote = fmt.Sprintf("with a wrong clock, %s broke its claim (%s); add clock to the faults to make that count",
-				entry.Name(), view.Clean(view.Foremost(names, ", "), 200))
-		}
-	}
-	return others
+	return append(others, xslices.Filter(runs, func(e view.Cleaned) bool {
+		return isClockCase(e) && e.Result.AsClaimed == checker.NotAsClaimed
+	})...)
 }
 
 // missingClockCase returns a line for the list of what was not tested, unless the system had that case.
