@@ -34,7 +34,11 @@ type driversCheck struct {
 // complete replaces the promises that the clients did not exercise, and that held in the drivers' history.
 func (d driversCheck) complete(promises Promises) Promises {
 	for i, p := range promises {
-		if other := d.recorded.find(p.Name); p.Unexercised && other != nil && (other.Status == Held || !other.Required) {
+		other := d.recorded.find(p.Name)
+		if !p.Unexercised || other == nil {
+			continue
+		}
+		if other.Status == Held || !other.Required {
 			promises[i] = *other
 		}
 	}

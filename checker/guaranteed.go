@@ -81,8 +81,12 @@ func (p *Promise) require(because string) {
 // requireLossLimits is for a run with a loss that no failover explains. The claim does not allow that if it limits the
 // loss, even by a guarantee that does not apply to the workload.
 func (promises Promises) requireLossLimits(claim policy.Policy, findings []weaker.Finding, loss string) {
+	if claim.AllowsByName(anomaly.LostCommit) {
+		return
+	}
 	for i, g := range claim.Guarantees() {
-		if g.LimitsLoss && findings[i].Inapplicable != "" && promises[i].Unexercised && !claim.AllowsByName(anomaly.LostCommit) {
+		inapplicable := findings[i].Inapplicable != "" && promises[i].Unexercised
+		if g.LimitsLoss && inapplicable {
 			promises[i].require(loss)
 		}
 	}

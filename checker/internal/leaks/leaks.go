@@ -103,7 +103,8 @@ func goroutinesIn(text string) []goroutine {
 func (g goroutine) sharesConnection(reader goroutine) bool {
 	const mainID = "1"
 	sibling := g.parent == reader.parent && g.parent != mainID && g.line != reader.line
-	return g.id == reader.id || g.parent == reader.id || g.id == reader.parent || sibling
+	childOrParent := g.parent == reader.id || g.id == reader.parent
+	return g.id == reader.id || childOrParent || sibling
 }
 
 // goroutineBirths ignores the goroutines of open connections, which a pool may keep for good.

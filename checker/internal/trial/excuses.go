@@ -55,7 +55,8 @@ func coincides(e history.Event, f incident.Incident) bool {
 
 // precedes reports whether a line is of a process that had started before a fault which ends its victims.
 func precedes(e history.Event, f incident.Incident) bool {
-	return e.Type == history.Logged && e.Took > 0 && f.Of().Ends && e.Time-e.Took < f.Begin
+	hasStart := e.Type == history.Logged && e.Took > 0
+	return hasStart && f.Of().Ends && e.Time-e.Took < f.Begin
 }
 
 // explains reports whether a fault that leaves the files intact explains the way in which a node has reacted. A node may
@@ -67,10 +68,12 @@ func explains(run *history.Run, f incident.Incident, e history.Event) bool {
 	if e.Type == history.Logged {
 		return repeatsExcusedPanic(run, e)
 	}
-	lostProcess := !f.Of().Exits
+	if lostProcess := !f.Of().Exits; lostProcess || !identity.IsAbnormal(e.Detail, e.Reason) {
+		return true
+	}
 	reportedDisk := e.Activity != nil && e.Activity.Counts[marks.DiskErrors] > 0
 	mappedFile := strings.Contains(e.Detail, "bus error") // which is how a disk's error reaches its reader
-	return !identity.IsAbnormal(e.Detail, e.Reason) || lostProcess || reportedDisk || mappedFile
+	return reportedDisk || mappedFile
 }
 
 // repeatsExcusedPanic reports whether a line has the message of a panic with which its node was allowed to end.
@@ -100,7 +103,8 @@ func ExcusesAssertion(run *history.Run, a history.Assertion) bool {
 // narrowAdvice returns sentences after a space on a violation during a fault that allows an exit, or else "".
 func narrowAdvice(run *history.Run, e history.Event, name anomaly.Name) string {
 	fault := xslices.Find(sentence.FaultsUntil(run.Events, e.Time), func(f incident.Incident) bool {
-		return mayEnd(f) && !stays(f) && slices.Contains(f.Nodes, e.Nodes[0]) && coincides(e, f)
+		allowsOnlyExit := mayEnd(f) && !stays(f)
+		return allowsOnlyExit && slices.Contains(f.Nodes, e.Nodes[0]) && coincides(e, f)
 	})
 	if fault.Family == "" || !run.Manifest.Defaults.Has(defaults.NarrowExcuses) {
 		return ""

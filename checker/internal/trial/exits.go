@@ -61,7 +61,8 @@ func exitsOf(run *history.Run) (all exits) {
 			inRow := lastAllowed[node] > 0 && e.Time-lastAllowed[node] < runpolicy.Stable+runpolicy.Backoff(math.MaxInt)
 			recovered := record().Requests(opclass.Updates, []string{node}, service.Span{From: e.Time - undisturbed + busyNotice, To: e.Time}).Served()
 			noticedLate := calmFor(e, servicesOf(run, e)) <= idleNotice
-			explained = !recovered && (inRow || undisturbed <= busyNotice || noticedLate)
+			noticed := undisturbed <= busyNotice || noticedLate
+			explained = !recovered && (inRow || noticed)
 		}
 		allowed := explained && e.Mode == marks.Restarted
 		switch {

@@ -56,9 +56,10 @@ func (r *recovery) checkShares(lapses []service.Lapse) {
 
 // isOfOneKind reports whether a node's failures are those of a kind of request that has a lapse of its own.
 func isOfOneKind(share service.Lapse, lapses []service.Lapse) bool {
-	return slices.ContainsFunc(lapses, func(l service.Lapse) bool {
+	return share.Kind == "" && slices.ContainsFunc(lapses, func(l service.Lapse) bool {
 		fails := l.Kind != "" && l.Falters == 0 && l.State == service.NotServed
-		return fails && share.Kind == "" && l.Group == share.Group && (l.Node == "" || l.Node == share.Node)
+		atNode := l.Node == "" || l.Node == share.Node
+		return fails && atNode && l.Group == share.Group
 	})
 }
 

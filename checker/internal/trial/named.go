@@ -27,7 +27,8 @@ type NamedFault struct {
 func NamedFaults(run *history.Run, coverage []counts.Coverage) (named []NamedFault) {
 	m := run.Manifest
 	endedEarly := run.PhaseBegins(history.Done) == history.Never || len(eventsOf(run, history.Stop)) > 0
-	if !m.Defaults.Has(defaults.Tested) || m.Replayed || endedEarly || hasCases(run) {
+	playsOwnList := m.Replayed || hasCases(run)
+	if !m.Defaults.Has(defaults.Tested) || playsOwnList || endedEarly {
 		return nil
 	}
 	for _, family := range m.RequestedFaults {

@@ -91,7 +91,11 @@ func (c *probeCheck) endOfProcess(s history.Sample, later time.Duration) time.Du
 // acknowledgedUpdate reports whether a node did so between two times.
 func (c *probeCheck) acknowledgedUpdate(node string, from, to time.Duration) bool {
 	for o := range c.run.History.Each() {
-		if o.Server() == node && o.Invoke >= from && o.Complete <= to && o.Outcome == history.OK && c.run.Manifest.Kinds.OfOperation(o).Changed(o) {
+		between := o.Invoke >= from && o.Complete <= to
+		if o.Server() != node || !between {
+			continue
+		}
+		if o.Outcome == history.OK && c.run.Manifest.Kinds.OfOperation(o).Changed(o) {
 			return true
 		}
 	}

@@ -49,7 +49,10 @@ func (r rivalry) event() history.Event {
 func (r *Rivals) of(claims []pacing.Leadership) (all []rivalry) {
 	for _, a := range claims {
 		for _, b := range claims {
-			if a.Node == "" || a.Node >= b.Node || a.Shard != b.Shard || !r.Together(a.Node, b.Node) {
+			if a.Node == "" || a.Node >= b.Node { // each pair once
+				continue
+			}
+			if a.Shard != b.Shard || !r.Together(a.Node, b.Node) {
 				continue
 			}
 			found := rivalry{nodes: [2]cluster.Node{a.Node, b.Node}, shard: a.Shard}

@@ -75,7 +75,9 @@ func (p *Pacer) outlastStandstill(now time.Duration, d *disruption, w *wait, all
 
 // outlastBound returns the wait that makes one absence long enough to break the claimed bound on outages, or nil.
 func (p *Pacer) outlastBound(now time.Duration, heal history.Event) *wait {
-	if p.config.Outlast <= 0 || p.testedBound || len(p.active) != 1 || len(p.beside) > 0 {
+	isDue := p.config.Outlast > 0 && !p.testedBound
+	faultIsAlone := len(p.active) == 1 && len(p.beside) == 0
+	if !isDue || !faultIsAlone {
 		return nil
 	}
 	d := p.active[0]

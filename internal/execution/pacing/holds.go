@@ -177,10 +177,15 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 // hidesOutage reports whether a hold should end, because the fault and TCP's backoff after it would excuse an outage that may
 // break the claimed bound. The outage may also be a slow failover, so that is tried only once unless its length is known.
 func (p *Pacer) hidesOutage(now time.Duration, d *disruption, failover time.Duration) bool {
+	if p.config.Bound <= 0 || d.mustSurvive { // Such an outage counts against the bound even while the fault lasts.
+		return false
+	}
 	mayBeFailover := failover == 0 && d.elected == 0
+	if mayBeFailover && p.shortened {
+		return false
+	}
 	lasted := now - max(p.served(), d.injected)
-	counts := d.mustSurvive // against the bound, even while the fault lasts
-	return p.config.Bound > 0 && !counts && lasted > max(p.config.Bound/2, minHold, failover*3/2) && (!mayBeFailover || !p.shortened)
+	return lasted > max(p.config.Bound/2, minHold, failover*3/2)
 }
 
 // held reports whether a hold may end. One that only an outage has caused ends with that outage.

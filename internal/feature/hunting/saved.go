@@ -39,7 +39,8 @@ func (c *checkCall) saveFindings(findings []Finding) {
 	for i := range findings {
 		finding := &findings[i]
 		ofExtraTrial := c.looksForRaces(finding.Trial) || finding.Violation.Anomaly == anomaly.Leak
-		if !finding.Expected && finding.Trial.Replay == "" && !ofExtraTrial && finding.Violation.Anomaly != trialloop.TestFailed {
+		ofSeed := finding.Trial.Replay == "" && !ofExtraTrial
+		if ofSeed && !finding.Expected && finding.Violation.Anomaly != trialloop.TestFailed {
 			var err error
 			if finding.SavedDir, err = c.save(*finding); err != nil {
 				c.t.Errorf("cannot save the failure: %v", err)

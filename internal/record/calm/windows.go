@@ -166,8 +166,8 @@ func Disturbances(run *history.Run, node string, needs []string) (spans []servic
 	layout := topology.Of(run.Manifest)
 	used := func(l history.Link) bool { return (needed(l.From) || l.From == node) && (needed(l.To) || l.To == node) }
 	hit := func(f incident.Incident) []string {
-		exitInGroup := f.Type == history.Crash && f.Mode == marks.Restarted && needed(node) && layout.Together(node, f.Nodes[0])
-		if exitInGroup { // It must not excuse itself, or the next one.
+		isSupervisedExit := f.Type == history.Crash && f.Mode == marks.Restarted
+		if isSupervisedExit && needed(node) && layout.Together(node, f.Nodes[0]) { // It must not excuse itself, or the next one.
 			return nil
 		}
 		paused := f.Of().Away && !f.Of().Ends && slices.Contains(f.Nodes, node)

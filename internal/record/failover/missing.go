@@ -75,7 +75,9 @@ func lastFailure(run *history.Run, record *service.Record, nodes []string, gap s
 	late := secondHalf(gap)
 	for o := range run.History.Each() {
 		q, sent := opclass.RequestOf(o, run.Manifest.Kinds, run.Manifest.Timeout)
-		if !sent || q.Class == opclass.Reads || !late.Contains(o.Invoke) || o.Complete > late.To || !slices.Contains(nodes, q.Node) {
+		isUpdate := sent && q.Class != opclass.Reads
+		isLate := late.Contains(o.Invoke) && o.Complete <= late.To
+		if !isUpdate || !isLate || !slices.Contains(nodes, q.Node) {
 			continue
 		}
 		waitedForLock := o.Kind == history.Acquire && (q.Reply == opclass.Answered || q.Reply == opclass.TimedOut)

@@ -187,7 +187,10 @@ func (l *Ledger) faltering(node string, since time.Duration) (Lapse, bool) {
 		stopped := recent.comebacks() < minComebacks
 		mayFollow := l.leaderOnly && node != ""
 		mayLeadSomeShards := share < nearlyAll
-		if stopped && mayFollow || (stopped || mayLeadSomeShards) && l.roles.explains(scope, lapse.Last.Reply) {
+		if stopped && mayFollow {
+			continue
+		}
+		if (stopped || mayLeadSomeShards) && l.roles.explains(scope, lapse.Last.Reply) {
 			continue
 		}
 		lapse.State = NotServed
@@ -205,7 +208,8 @@ func (l *Ledger) lostWholeKind(group Scope, since time.Duration) bool {
 	return group.Kind == "" && slices.ContainsFunc(l.kinds, func(kind Scope) bool {
 		kind.Node = group.Node
 		status := l.find(kind).status(since)
-		return kind.Group == group.Group && status.State == NotServed && status.ServedBefore && status.Failures >= enough
+		stopped := status.State == NotServed && status.ServedBefore
+		return kind.Group == group.Group && stopped && status.Failures >= enough
 	})
 }
 
