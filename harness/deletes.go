@@ -28,7 +28,7 @@ func (c *clients) deletion() (percent int, canDelete bool) {
 	kind := workloadtable.Of(c.trial.Workload.Name()).Removal
 	canDelete = slices.Contains(c.optional, kind)
 	if c.trial.Deletes > 0 && !canDelete {
-		c.trial.tell("warning: the client declares no %s, so this trial deletes nothing", kind)
+		c.trial.tell("the client declares no %s, so this trial deletes nothing", kind)
 		return -1, false
 	}
 	if c.trial.Deletes == 0 && c.trial.avoidsDeletes() {

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/rashomon-io/rashomon/main/docs/target.schema.json
 # Ceph's monitors, with their config-key store as registers. Requires Debian's ceph-mon and ceph-common.
-# librados resends a request to another monitor if its own fails, so a run may warn that nodes answered while they were down.
+# librados resends a request to another monitor if its own fails, so a run may note that nodes answered while they were down.
 name: ceph
 claims: {cap: CP}
 trial: {nodes: 3, concurrency: 3, rate: 20, timeout: 1500ms}

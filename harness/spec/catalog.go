@@ -240,7 +240,7 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	return trial, nil
 }
 
-const onlyAPWarning = `warning: "cap: AP" alone is checked for linearizability, which an AP system gives up; add what it promises ` +
+const onlyAPWarning = `"cap: AP" alone is checked for linearizability, which an AP system gives up; add what it promises ` +
 	`to claims, such as "guarantees: [converges]" or "expect: [stale read, lost commit]"`
 
 // claimsOnlyAP reports whether a target file and the flags say only that the system is AP.

@@ -23,7 +23,7 @@ func (c Catalog) unknownEvents(target harness.Target) (warnings []string) {
 	for _, finding := range policy.Of(target.Claim).Known() {
 		for _, need := range finding.Needs {
 			if !slices.Contains(kinds, need.General()) {
-				warnings = append(warnings, fmt.Sprintf("warning: %q in the known finding %q is not the name of a fault; check its spelling", need, finding.Text))
+				warnings = append(warnings, fmt.Sprintf("%q in the known finding %q is not the name of a fault, so the entry accepts nothing", need, finding.Text))
 			}
 		}
 	}

@@ -18,7 +18,7 @@ func TestMisspelledEventOfAKnownFinding(t *testing.T) {
 		}},
 	}
 	warnings := Catalog{}.unknownEvents(target)
-	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], `warning: "pouse"`) {
+	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], `"pouse"`) {
 		t.Errorf("got %q, want one warning about pouse", warnings)
 	}
 }

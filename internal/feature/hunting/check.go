@@ -235,7 +235,7 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 		return nil, fmt.Errorf("cannot build the test for the simulation: %w", err)
 	}
 	if unpatched != nil {
-		c.t.Logf("warning: %s, so failures may not reproduce: %v", worker.NotDeterministic, unpatched)
+		c.t.Logf("%s, so failures may not reproduce: %v", worker.NotDeterministic, unpatched)
 	}
 	if warning := worker.HiddenFlags(); binary.Repeats && warning != "" {
 		c.t.Log(warning)

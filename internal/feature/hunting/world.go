@@ -102,7 +102,7 @@ func (c *checkCall) callFor(trial spec.Trial) *checkCall {
 	}
 	moved, err := c.in(world)
 	if err != nil {
-		c.t.Logf("warning: the failure is from the %s world, but is replayed in %s: %v", world, c.trial.World.Name(), err)
+		c.t.Logf("the failure is from the %s world, but is replayed in %s: %v", world, c.trial.World.Name(), err)
 		return c
 	}
 	return moved

@@ -164,7 +164,7 @@ func (r *Run) fail(text string) {
 	defer r.mu.Unlock()
 	switch {
 	case r.followsFromReturn(text):
-		_, _ = fmt.Fprintf(r.Output(), "warning: ignored, because the scenario's function had returned and ended its context: %s\n", text)
+		_, _ = fmt.Fprintf(r.Output(), "ignored, because the scenario's function had returned and ended its context: %s\n", text)
 	case r.late.expected:
 		r.failLate(text)
 	case r.ctx.Err() != nil:

@@ -121,7 +121,7 @@ func HiddenFlags() string {
 	if overlay.Applied() || caller.BuildSetting("-trimpath") == "" || strings.Contains(os.Getenv("GOFLAGS"), "-ldflags") {
 		return ""
 	}
-	return "warning: -trimpath hides any -ldflags from the rebuild for the simulation; omit it, or put the -ldflags in GOFLAGS"
+	return "-trimpath hides any -ldflags from the rebuild for the simulation; omit it, or put the -ldflags in GOFLAGS"
 }
 
 func showBuild(progress io.Writer) (stop func()) {

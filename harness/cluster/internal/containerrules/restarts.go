@@ -51,7 +51,7 @@ func (s *Startup) accompany(name string) {
 				return
 			}
 			if first && s.isJob(name, ran) {
-				s.world.Report("warning: auxiliary service %s has completed like a job, and is not restarted; Docker would repeat it", name)
+				s.world.Report("auxiliary service %s has completed like a job, and is not restarted; Docker would repeat it", name)
 				return
 			}
 		} else if !exited || start > s.spec.Services.Restarts[name] {
