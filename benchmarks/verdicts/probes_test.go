@@ -24,7 +24,8 @@ var probeCells = map[string]struct {
 	"term 0 at times":         {state{Term: 5, HasTerm: true}, state{HasTerm: true}, false, fail, "term went back"},
 	"lower term at times":     {state{Term: 5}, state{Term: 4}, false, fail, "term went back"},
 	"no index at times":       {state{Applied: 5}, state{}, false, pass, "no violations"},
-	"no marked index at all":  {state{Applied: 5, HasApplied: true}, state{}, true, pass, "never reported an applied index for n2"},
+	"no marked index at all":  {state{Applied: 5, HasApplied: true}, state{}, true, undecided, "never reported an applied index for n2"},
+	"arbiter":                 {state{Applied: 5, HasApplied: true}, state{Group: "arbiter"}, true, pass, "never reported an applied index for n2"},
 	"index 0 for good":        {state{Applied: 5, HasApplied: true}, state{HasApplied: true}, true, fail, "no catch-up"},
 }
 

@@ -2,7 +2,6 @@ package trial
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -56,9 +55,7 @@ func CheckProbes(run *history.Run) ProbeFindings {
 	if compared == 0 && slices.ContainsFunc(samples, func(s history.Sample) bool { return s.Applied > 0 && s.Hash != "" }) {
 		c.Notes = append(c.Notes, "No two probe samples had the same applied index, so no state hashes were compared.")
 	}
-	for _, node := range withoutIndex(samples) {
-		c.Notes = append(c.Notes, fmt.Sprintf("The probe never reported an applied index for %s, so it is unknown whether that node caught up.", node))
-	}
+	c.checkIndexes()
 	return c.ProbeFindings
 }
 
@@ -69,18 +66,6 @@ func grouped(samples []history.Sample) []history.Sample {
 		namesGroup[s.Node] = namesGroup[s.Node] || s.Group != ""
 	}
 	return xslices.Filter(samples, func(s history.Sample) bool { return s.Group != "" || !namesGroup[s.Node] })
-}
-
-// withoutIndex returns the nodes that never had an applied index, if the probe has marked that of others.
-func withoutIndex(samples []history.Sample) []string {
-	if !slices.ContainsFunc(samples, func(s history.Sample) bool { return s.HasApplied }) {
-		return nil
-	}
-	hasIndex := map[string]bool{}
-	for _, s := range samples {
-		hasIndex[s.Node] = hasIndex[s.Node] || s.HasApplied || s.Applied > 0
-	}
-	return xslices.Filter(slices.Sorted(maps.Keys(hasIndex)), func(node string) bool { return !hasIndex[node] })
 }
 
 func (c *probeCheck) report(name anomaly.Name, at time.Duration, format string, arguments ...any) {
