@@ -94,8 +94,8 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		}
 		return
 	}
-	if refused := fatalRefusal(w.members.Cluster, node, w.ready); refused != "" {
-		w.lost(node, fmt.Sprintf("ended (%s) after the simulation refused %s; test it in real time, or turn that feature off", status, refused))
+	if limit := fatalLimit(w.members.Cluster, node, w.ready); limit != "" {
+		w.lost(node, fmt.Sprintf("ended (%s) %s", status, limit))
 		return
 	}
 	event := history.Event{Type: history.Crash, Nodes: []string{node}, Role: w.trial.layout.Roles[node], Detail: status}

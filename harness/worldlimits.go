@@ -15,6 +15,8 @@ type limitedCluster interface {
 	// Refusals returns what a node's latest process was refused, and Deviations what any node was.
 	Refusals(cluster.Node) *simlimits.Process
 	Deviations() *simlimits.Log
+	// Outgrown names the default limit that has ended a node's latest process, and how to set it. It is usually empty.
+	Outgrown(cluster.Node) string
 	// Untested returns clauses that say what the trial could not test as a result. They may follow the verdict.
 	Untested() []string
 }
@@ -28,7 +30,7 @@ func lastRefusal(c cluster.Cluster, node cluster.Node) string {
 }
 
 // recordUntested records what the cluster's limits have kept the trial from testing. The checker turns these events,
-// which name neither a fault nor a node, into caveats.
+// which name neither a fault nor a node, into facts.
 func recordUntested(c cluster.Cluster, recorder *recording.Recorder) {
 	if limited, ok := cluster.As[limitedCluster](c); ok {
 		for _, what := range limited.Untested() {
@@ -37,10 +39,17 @@ func recordUntested(c cluster.Cluster, recorder *recording.Recorder) {
 	}
 }
 
-// fatalRefusal returns the refused request that explains why a node has just exited, or "".
-func fatalRefusal(c cluster.Cluster, node cluster.Node, ready time.Time) string {
-	if limited, ok := cluster.As[limitedCluster](c); ok {
-		return limited.Refusals(node).Fatal(ready)
+// fatalLimit returns a clause on the limit of the simulation that explains why a node has just exited, or "".
+func fatalLimit(c cluster.Cluster, node cluster.Node, ready time.Time) string {
+	limited, ok := cluster.As[limitedCluster](c)
+	if !ok {
+		return ""
+	}
+	if limit := limited.Outgrown(node); limit != "" {
+		return "at the simulation's default limit on its " + limit
+	}
+	if refused := limited.Refusals(node).Fatal(ready); refused != "" {
+		return "after the simulation refused " + refused + "; test it in real time, or turn that feature off"
 	}
 	return ""
 }

@@ -17,6 +17,10 @@ func memoryOf(program cluster.Program) int64 {
 	return cmp.Or(program.SimulatedMemory, program.Container.Settings.Memory, defaultMemory)
 }
 
+func setsMemory(program cluster.Program) bool {
+	return program.SimulatedMemory != 0 || program.Container.Settings.Memory != 0
+}
+
 func diskOf(program cluster.Program) int64 { return cmp.Or(program.SimulatedDisk, defaultDisk) }
 
 // Refusals returns those of a node's latest process.
@@ -25,6 +29,15 @@ func (s *simulation) Refusals(name cluster.Node) *simlimits.Process {
 		return n.machine.refusals
 	}
 	return new(simlimits.Process)
+}
+
+// Outgrown returns the default limit that has ended a node's latest process, with advice, or "". A limit that the user has
+// set is part of the test.
+func (s *simulation) Outgrown(name cluster.Node) string {
+	if n := s.nodes[name]; n != nil && n.machine != nil {
+		return n.machine.outgrown
+	}
+	return ""
 }
 
 // Deviations returns those of all nodes, or nil if they make no system calls.
@@ -65,15 +78,22 @@ func (s *simulation) Untested() (all []string) {
 
 // explain adds the limit that a node has reached to its exit status.
 func (m *machine) explain(status string) string {
-	if limit := m.disk.ReachedLimit(); limit > 0 && status != "exit status 0" {
-		return fmt.Sprintf("%s (its disk was full at %s; see simulated-disk)", status, sizeText(limit))
+	limit := m.disk.ReachedLimit()
+	if limit == 0 || status == "exit status 0" {
+		return status
 	}
-	return status
+	if m.program.SimulatedDisk == 0 {
+		m.outgrown = "disk; set simulated-disk to the size that a node has"
+	}
+	return fmt.Sprintf("%s (its disk was full at %s; see simulated-disk)", status, sizeText(limit))
 }
 
 // outOfMemory returns the exit status of a node that has exceeded its memory. It begins like that of a container.
-func outOfMemory(limit int64) string {
-	return fmt.Sprintf("signal: killed, out of memory at %s (see simulated-memory)", sizeText(limit))
+func (m *machine) outOfMemory() string {
+	if !setsMemory(m.program) {
+		m.outgrown = "memory; set simulated-memory to the size that a node has"
+	}
+	return fmt.Sprintf("signal: killed, out of memory at %s (see simulated-memory)", sizeText(memoryOf(m.program)))
 }
 
 func sizeText(bytes int64) string {

@@ -89,7 +89,7 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 	config.Wall = n.clock.showAfter
 	config.Covered, config.Sites, config.Inspection = m.system.coverage.Record, &m.system.sites, n.simulation.inspection
 	process.Files.SetAntithesis(logs.NewAntithesisFile(filepath.Join(n.simulation.spec.Logs, n.place.Node), n.starts))
-	config.Exited = m.onExit(l, config.Kernel.Memory)
+	config.Exited = m.onExit(l)
 	belong(n.number)
 	defer belong(0)
 	started, err := lockstep.Start(config)
@@ -104,11 +104,11 @@ func (m *machine) bootProgram(l *life, program cluster.Program, process kernel.C
 	return nil
 }
 
-// onExit returns the function that ends a life whose program has ended by itself, on a machine with that much memory.
-func (m *machine) onExit(l *life, memory int64) func(kernel.Exit) {
+// onExit returns the function that ends a life whose program has ended by itself.
+func (m *machine) onExit(l *life) func(kernel.Exit) {
 	return func(exit kernel.Exit) {
 		if exit.OutOfMemory {
-			m.exited(l, outOfMemory(memory))
+			m.exited(l, m.outOfMemory())
 		} else if !exit.Escaped {
 			m.exited(l, exit.Error())
 		} else if m.node.leave(l, cluster.Down, "was stopped by the simulation") { // which is no crash of the server

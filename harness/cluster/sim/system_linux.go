@@ -76,6 +76,8 @@ type machine struct {
 	disk       *files.Disk
 	process    any                // the latest *kernel.Process, *lockstep.Process or tracer.Program
 	refusals   *simlimits.Process // of that process
+	program    cluster.Program    // of that process
+	outgrown   string             // see simulation.Outgrown
 	pastWork   time.Duration      // of the starts before that; see Work
 	executable string             // of the next start, if that is of a Program.Package
 	container  *container         // nil unless it runs an image
@@ -268,6 +270,8 @@ func (m *machine) boot(ctx context.Context, l *life, program cluster.Program) (e
 	n, place := m.node, m.node.place
 	config := m.configure(1000*n.number+n.starts, l.log)
 	m.refusals = config.Refusals
+	m.program = program
+	m.outgrown = ""
 	kind := nodekind.Of(program) // An upgrade may change it.
 	if kind == nodekind.Traced {
 		return m.bootTraced(l, program, config)

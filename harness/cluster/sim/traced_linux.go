@@ -95,7 +95,7 @@ func (sys *system) configureTraced(program cluster.Program, start string, proces
 	process.Memory = memoryOf(program)
 	return tracer.Config{
 		Kernel: process, Seed: seed, Delay: time.Duration(splitMix(seed) % uint64(maxStartDelay)), Untested: sys.noteUntested,
-		StopSignal: runpolicy.Signal(program.StopSignal), MemoryIsSet: program.SimulatedMemory != 0 || program.Container.Settings.Memory != 0,
+		StopSignal: runpolicy.Signal(program.StopSignal), MemoryIsSet: setsMemory(program),
 	}
 }
 
@@ -141,7 +141,7 @@ func (m *machine) bootTraced(l *life, program cluster.Program, process kernel.Co
 	if err != nil {
 		return err
 	}
-	config.Exited = m.onExit(l, config.Kernel.Memory)
+	config.Exited = m.onExit(l)
 	if !n.companion {
 		config.DelayGap, config.Inspection = m.system.delays.gap, n.simulation.inspection
 		config.Concurrent = func() { m.system.noteUntested(simlimits.Races) }
