@@ -45,10 +45,18 @@ func Unreached(run *history.Run, firstLoss time.Duration) (vacuous string, notes
 		if required && vacuous == "" {
 			vacuous = reason
 		} else if !required {
-			notes = append(notes, fmt.Sprintf("The %s faults could not reach the system. %s", f.Name, f.Advice))
+			notes = append(notes, unreachedNote(f.Coverage, asked[f.Name].Named))
 		}
 	}
 	return vacuous, notes
+}
+
+// unreachedNote gives advice only on a family that the user has named, because the advice may be to remove it.
+func unreachedNote(row counts.Coverage, named bool) string {
+	if named {
+		return fmt.Sprintf("The %s faults could not reach the system. %s", row.Name, row.Advice)
+	}
+	return fmt.Sprintf("The %s faults could not reach the system: %s.", row.Name, row.Detail)
 }
 
 func unreachedSentence(row counts.Coverage) string {
