@@ -1,6 +1,7 @@
 package targets_test
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -52,6 +53,21 @@ func TestPowerLoss(t *testing.T) {
 	}
 }
 
+// untilExit holds each fault until its victim has exited, which takes a busy machine longer than any short window.
+type untilExit struct{ harness.Nemesis }
+
+func (n untilExit) Play(ctx context.Context, stage harness.Stage) error {
+	record := stage.Record
+	stage.Record = func(e history.Event) {
+		record(e)
+		deadline := time.Now().Add(time.Minute)
+		for e.Type == history.Inject && stage.Cluster.State(e.Nodes[0]) == cluster.Running && time.Now().Before(deadline) {
+			time.Sleep(10 * time.Millisecond)
+		}
+	}
+	return n.Nemesis.Play(ctx, stage)
+}
+
 // A node that ends because its disk fails, or has forgotten something, breaks no promise; and
 // once the disk works, it runs again.
 func TestDisksExplainExits(t *testing.T) {
@@ -69,16 +85,19 @@ func TestDisksExplainExits(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			var script harness.Nemesis = nemesis.Script{{Fault: fault.(nemesis.Schedule), At: 3 * time.Second, For: 3 * time.Second}}
+			if back {
+				script = untilExit{script}
+			}
 			run, result := nodetest.Run(t, harness.Trial{
 				Target: parse(t, "etcd:timeouts=default"), World: processes, Workload: workloads.Register{}, Nodes: 3, Rate: 100,
-				Nemesis: nemesis.Script{{Fault: fault.(nemesis.Schedule), At: 3 * time.Second, For: 3 * time.Second}},
-				Quiet:   time.Second, Duration: 7 * time.Second, Recovery: 2 * time.Second, Timeout: 2 * time.Second,
+				Nemesis: script, Quiet: time.Second, Duration: 7 * time.Second, Recovery: 2 * time.Second, Timeout: 2 * time.Second,
 				Timeouts: harness.Timeouts{Leader: 10 * time.Second}, // The only fault is skipped unless the leader is known.
 			})
 			nodetest.WantAsClaimed(t, result)
 			crash := slices.IndexFunc(run.Events, func(e history.Event) bool { return e.Type == history.Crash })
 			if crash < 0 {
-				t.Fatal("no node exited")
+				t.Fatalf("no node exited: %+v", run.Events)
 			}
 			victim := run.Events[crash].Nodes[0]
 			served := false

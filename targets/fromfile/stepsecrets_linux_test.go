@@ -1,14 +1,18 @@
 package fromfile
 
 import (
+	"context"
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
 )
@@ -17,7 +21,7 @@ import (
 func TestNoKindOfStepShowsItsSecret(t *testing.T) {
 	t.Parallel()
 	const (
-		leaky  = `{run: [sh, -c, 'echo "bad ${1#*=}"; echo "bad ${1#*=}" >&2; exit 1', sh, --token=CANARY-7707]}`
+		leaky  = `{run: [sh, -c, 'echo "bad ${1#*=}"; echo "bad ${1#*=}" >&2; printf . >>"$0"; exit 1', RUNS, --token=CANARY-7707]}`
 		client = "client: {read: {run: ['true'], answer: ok}, write: {run: ['true'], answer: ok}}\n"
 		leads  = "leader: {run: ['true'], answer: '{{if eq .Node \"n1\"}}ok{{else}}no{{end}}'}\n"
 	)
@@ -39,15 +43,21 @@ func TestNoKindOfStepShowsItsSecret(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			trial, _ := briefTrial(t, listener+strings.ReplaceAll(test.keys, "STEP", leaky), connects)
+			runs := filepath.Join(t.TempDir(), "runs")
+			step := strings.Replace(leaky, "RUNS", strconv.Quote(runs), 1)
+			trial, _ := briefTrial(t, listener+strings.ReplaceAll(test.keys, "STEP", step), connects)
 			var err error
 			if trial.Nemesis, err = nemesis.Parse(test.faults, 50*time.Millisecond, nemesis.FamiliesOf(trial.Target)...); err != nil {
 				t.Fatal(err)
 			}
 			var printed strings.Builder
 			trial.Progress, trial.Report, trial.Duration, trial.Rate = &printed, reports.Write, 400*time.Millisecond, 20
-			trial.Timeouts = harness.Timeouts{Start: 3 * time.Second, Recovery: time.Second, Membership: time.Second, Settle: trial.Timeouts.Settle}
-			_, _, err = harness.Run(t.Context(), trial)
+			trial.Timeouts = harness.Timeouts{Recovery: time.Second, Membership: time.Second, Settle: trial.Timeouts.Settle}
+			ctx := t.Context()
+			if neverStarts := name == "ready" || name == "health"; neverStarts {
+				ctx = untilRepeated(t, runs)
+			}
+			_, _, err = harness.Run(ctx, trial)
 			fmt.Fprintln(&printed, err)
 			all := printed.String()
 			if strings.Contains(all, "CANARY") {
@@ -64,6 +74,21 @@ func TestNoKindOfStepShowsItsSecret(t *testing.T) {
 			}
 		})
 	}
+}
+
+// untilRepeated returns a context that ends when a step, which appends a byte to a file, has run a few times at each node.
+func untilRepeated(t *testing.T, file string) context.Context {
+	const enough = 6
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() {
+		defer cancel()
+		for concurrently.Sleep(ctx, 10*time.Millisecond) {
+			if info, err := os.Stat(file); err == nil && info.Size() >= enough {
+				return
+			}
+		}
+	}()
+	return ctx
 }
 
 // filesOf returns the contents of the files below a directory.
