@@ -42,4 +42,6 @@ files:
 
 database: {url: "postgres://postgres@{{.Address}}/postgres"}
 leader: {sql: SELECT pg_is_in_recovery(), answer: '{{if index .Reply 0}}no{{else}}ok{{end}}'}
-logs: {patterns: ['PANIC: ', invalid page in block, page verification failed]}
+logs:
+  patterns: ['PANIC: ', invalid page in block, page verification failed]
+  ignore: ['PANIC: .*(Input/output error|No space left on device)'] # a server gives up when its disk fails

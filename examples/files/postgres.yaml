@@ -65,4 +65,6 @@ client:
     answer: '{{if index .Reply 0}}ok{{else}}fail{{end}}' # "fail" rolls the transaction back
 
 leader: {sql: SELECT pg_is_in_recovery(), answer: '{{if index .Reply 0}}no{{else}}ok{{end}}'}
-logs: {patterns: ['PANIC: ', invalid page in block, page verification failed]}
+logs:
+  patterns: ['PANIC: ', invalid page in block, page verification failed]
+  ignore: ['PANIC: .*(Input/output error|No space left on device)'] # a server gives up when its disk fails

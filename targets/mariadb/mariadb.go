@@ -126,8 +126,9 @@ func Target(options Options) harness.Target {
 	return target
 }
 
-// corruption is what a server logs that crashes, or finds its data to be not what it wrote.
-var corruption = regexp.MustCompile(`\[ERROR\] mysqld got signal|\[ERROR\] mariadbd got signal|Assertion failure|Database page corruption|is corrupted`)
+// corruption is what a server logs that crashes, or finds its data to be not what it wrote. InnoDB aborts if its disk
+// fails, so signal 6 is left to the rules for exits.
+var corruption = regexp.MustCompile(`\[ERROR\] (mysqld|mariadbd) got signal (4|7|8|11)|Assertion failure|Database page corruption|is corrupted`)
 
 // connect returns a node's database, which is reached over one connection, as soon as it is needed.
 func connect(c cluster.Cluster, address string) (*sql.DB, error) {

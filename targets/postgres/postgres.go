@@ -145,6 +145,7 @@ func Target(options Options) harness.Target {
 		Leader:      options.leader,
 		NoFailover:  !options.Patroni,
 		LogPatterns: []*regexp.Regexp{corruption},
+		IgnoreLogs:  []*regexp.Regexp{failedDisk},
 	}
 	if options.Patroni {
 		target.Ports = []string{patroniPort, etcdPort, memberPort}
@@ -158,7 +159,13 @@ func Target(options Options) harness.Target {
 var promoted = regexp.MustCompile(`promoted self to leader|initialized a new cluster`)
 
 // corruption is what a server logs that gives up, or finds its data to be not what it wrote.
-var corruption = regexp.MustCompile(`PANIC: |invalid page in block|page verification failed|was terminated by signal (6|7|11)`)
+var corruption = regexp.MustCompile(`PANIC: |invalid page in block|page verification failed|was terminated by signal (7|11)|` + aborted)
+
+// aborted matches what a failed assertion or the C library prints before an abort. The signal itself also follows each PANIC.
+const aborted = `TRAP: |double free or corruption|(free|malloc|realloc)\(\): |stack smashing detected`
+
+// failedDisk is how a server gives up because its disk has failed.
+var failedDisk = regexp.MustCompile(`PANIC: .*(Input/output error|No space left on device)`)
 
 // connect returns a database, which is reached over one connection, as soon as it is needed. Of several
 // addresses, it is the first one that takes writes.

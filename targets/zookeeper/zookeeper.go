@@ -173,10 +173,9 @@ func Target(options Options) harness.Target {
 // elected is what a server logs that leads a new epoch, which begins its transactions' numbers.
 var elected = regexp.MustCompile(`starting up and setting last processed zxid: (0x\w+)\w{8}$`)
 
-// corruption is what a server logs whose data are not those of its leader, or that
-// cannot write them. A severe unrecoverable error "from thread : FollowerRequestProcessor"
-// is only a leader that was lost.
-var corruption = regexp.MustCompile(`First digest mismatch on txn|Digests are not matching|Severe unrecoverable error, exiting`)
+// corruption is what a server logs whose data are not those of its leader. One that
+// cannot write them exits, and the rules for exits apply.
+var corruption = regexp.MustCompile(`First digest mismatch on txn|Digests are not matching`)
 
 // configuration is a server's first zoo.cfg. In its own entry a server must find where
 // to listen, in the others' where to reach them.
