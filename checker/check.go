@@ -150,6 +150,9 @@ func (c check) attribute(found *findings) {
 	}
 	found.Violations = foremost(found.Violations)
 	for i, v := range found.Violations {
+		if undated := v.Part == LogsPart && len(v.Witness) == 0; undated { // Its time is when the logs were read.
+			continue
+		}
 		found.Violations[i].Sentence += trial.NameRule(run, v.At()) + trial.FinalNote(run, v, advice)
 		if !c.claim.AllowsViolation(v) {
 			found.Violations[i].Sentence += trial.Advice(run, v)

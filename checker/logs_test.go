@@ -45,3 +45,20 @@ func TestLogsAreAPart(t *testing.T) {
 		})
 	}
 }
+
+// The logs are read after the final restart, which does not mean that their violation came after it.
+func TestViolationInLogsIsNotBlamedOnTheFinalRestart(t *testing.T) {
+	run := script.Parse(t, served()+"p1 n2 read x -> 12 [310,311] ok\n"+"recovery at 100\n final at 300\n done at 400\n")
+	run.Manifest.Version, run.Manifest.Nemesis = history.Version, "none"
+	run.Events = append(run.Events, history.Event{Type: history.Restart, Time: run.PhaseBegins(history.Final), Took: 1})
+	steps, err := history.ParseSteps("vote 7 0 n2\nvote 7 0 n1\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	run.Steps = map[string][]history.Step{"n1": steps}
+	result := Check(t.Context(), run, Register, Options{})
+	const want = "n1 voted in term 7 for n2, and then for n1."
+	if len(result.Violations) != 1 || result.Violations[0].Sentence != want {
+		t.Errorf("got %+v, want only %q", result.Violations, want)
+	}
+}
