@@ -93,7 +93,7 @@ func (s Summary) render(columns, screen int) string {
 		}
 	}
 	room := screen - len(verdict) - len(above) - len(below) - len(rows)
-	sentence = firstLines(sentence, max(room-min(len(witness), leastWitnessLines), leastSentenceLines), columns)
+	sentence = abridge(s.Sentence, max(room-min(len(witness), leastWitnessLines), leastSentenceLines), columns)
 	if most := max(room-len(sentence), leastWitnessLines); len(witness) > most {
 		witness = lastOfWitness(s.Witness, most, columns)
 	}
@@ -148,6 +148,24 @@ func lastOfWitness(texts []string, most, columns int) []string {
 		first++
 	}
 	return append([]string{"    [… " + plural.Count(first, "earlier line") + "]"}, witnessBlock(texts[first:], columns)...)
+}
+
+// abridge wraps a description into at most n lines. It keeps the advice at its end, such as the line that
+// declares a defect intended.
+func abridge(text string, n, columns int) []string {
+	const leastFacts = 2 // lines
+	wrap := func(text string) []string { return Wrap("  ", "  ", text, columns) }
+	lines := wrap(text)
+	end := strings.Index(text, ". If ")
+	if end < 0 {
+		end = strings.LastIndex(text, ". ")
+	}
+	if len(lines) <= n || end < 0 {
+		return firstLines(lines, n, columns)
+	}
+	advice := firstLines(wrap(text[end+len(". "):]), n-leastFacts, columns)
+	facts := firstLines(wrap(text[:end+len(".")]), n-len(advice), columns)
+	return append(facts, advice...)
 }
 
 // firstLines returns up to n lines, with a mark at the end if there are more.

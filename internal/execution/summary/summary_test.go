@@ -221,3 +221,13 @@ func TestJudgement(t *testing.T) {
 		}
 	}
 }
+
+func TestLongDescriptionKeepsItsAdvice(t *testing.T) {
+	facts := "It begins here. " + strings.Repeat("Then comes a detail. ", 200)
+	for _, advice := range []string{"If it needs longer, wait. If that is intended, add failover: false to store.yaml.", "Start the server with exec."} {
+		text := Summary{Verdict: "FAIL", Reason: "why", Sentence: facts + advice}.String()
+		if !strings.Contains(text, "It begins here.") || !strings.Contains(text, "[…]\n  "+advice) {
+			t.Errorf("want the beginning and %q:\n%s", advice, text)
+		}
+	}
+}
