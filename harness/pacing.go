@@ -128,7 +128,7 @@ func (p *faultPacer) pace(ctx context.Context, next history.Event) time.Duration
 	pacer := p.current.Load()
 	before := pacer.Postponed(p.load.Recorder.Now())
 	defer p.load.Throttle(1)
-	defer p.load.Calibration.Relax(0)
+	defer p.load.Calibration.BackOff(0)
 	if _, adapted := pacer.Waits(); adapted && p.leaders != nil && next.Type == history.Heal && pacer.AwaitsLeader(next.Fault) {
 		p.leaders.prefetch(ctx) // the nemesis asks too, but then it is too late to hold the fault
 	}
@@ -138,7 +138,8 @@ func (p *faultPacer) pace(ctx context.Context, next history.Event) time.Duration
 		p.recordAll(decision.Events)
 		p.load.Throttle(decision.Load)
 		p.load.Focus.Expect(decision.Step)
-		p.load.Calibration.Relax(decision.Unserved)
+		p.load.Calibration.BackOff(decision.Stalled)
+		p.load.Calibration.Relax(decision.Unserved) // also while some nodes serve
 		if decision.Notice != "" {
 			p.trial.tell("%s", decision.Notice)
 		}

@@ -163,6 +163,9 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		} else if p.mayNotFailOver(now, d) {
 			p.outlastStandstill(now, d, w, allowed)
 		}
+		if blind && now >= w.began+w.limit && !p.inOutage(now, d) {
+			w.reason = "none was needed, because the other nodes kept serving"
+		}
 		return p.held(now, d, !d.hitsLeader && !blind)
 	}
 	w.end = func() time.Duration { return p.holdEnd(d) }

@@ -153,6 +153,8 @@ type Decision struct {
 	Load float64
 	// Unserved is for how long the system has not served. In a wait for a failover, the first patientAfter does not count.
 	Unserved time.Duration
+	// Stalled is the part of Unserved in which no fault was active and no node served anything.
+	Stalled time.Duration
 	// Events are to be recorded, and Notice is to be shown if it is not empty.
 	Events []history.Event
 	Notice string
@@ -276,6 +278,7 @@ func (p *Pacer) keepWaiting(now time.Duration, w *wait, left time.Duration, deci
 	}
 	if w.cause == forService {
 		decision.Unserved = now - p.healed
+		decision.Stalled = now - max(w.began, p.served())
 	} else {
 		decision.Unserved = max(now-max(w.began, p.served())-patientAfter, 0)
 	}

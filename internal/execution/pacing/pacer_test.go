@@ -234,7 +234,7 @@ func TestScripts(t *testing.T) {
 				2: failover after 8 s
 				2: waited 8 s for failover
 				2: kill lasted 9 s
-				3: waited 45 s for failover no failover within the limit
+				3: waited 45 s for failover none was needed, because the other nodes kept serving
 				3: partition lasted 46 s`,
 		},
 		"waits for failovers leave those for service alone": {
