@@ -119,7 +119,7 @@ func (w *watch) crashed(node cluster.Node, status string) {
 	} else {
 		w.crashes++
 		w.quoted[node] = append(w.quoted[node], quoted...)
-		w.trial.tell("%s exited unexpectedly: %s", node, strings.Join(append([]string{status}, told...), " | "))
+		w.trial.tell("%s exited by itself: %s", node, strings.Join(append([]string{status}, told...), " | "))
 	}
 	if w.record == nil {
 		w.pending = append(w.pending, event)

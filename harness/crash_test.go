@@ -130,7 +130,7 @@ func TestCrash(t *testing.T) {
 				if !slices.Equal(e.Nodes, []string{"n2"}) || e.Detail != "exit status 2" || e.Reason != want || (e.Time-at).Abs() > 100*time.Millisecond {
 					t.Errorf("recorded %+v", e)
 				}
-				if !strings.Contains(progress.String(), "n2 exited unexpectedly: exit status 2 | panic: index out of range | goroutine 1") {
+				if !strings.Contains(progress.String(), "n2 exited by itself: exit status 2 | panic: index out of range | goroutine 1") {
 					t.Errorf("progress says\n%s", progress.String())
 				}
 				if took := time.Since(began); took > 8*time.Second {

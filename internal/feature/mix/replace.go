@@ -18,7 +18,7 @@ const (
 var optionalSorts = [...]string{
 	oldClusterSeeds: "start from an old cluster",
 	singleNodeSeeds: "run on a single node",
-	largeValueSeeds: "use large values",
+	largeValueSeeds: "use large values, which a system need not store",
 	pacedSeeds:      "fit their faults to the failover time",
 }
 
