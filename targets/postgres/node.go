@@ -98,6 +98,7 @@ func (o Options) settings() map[string]string {
 		"wal_receiver_timeout":        "4s",
 		"wal_sender_timeout":          "4s",
 		"wal_retrieve_retry_interval": "200ms",
+		"wal_keep_size":               "256MB", // or the base backup of one standby may remove what another still needs
 	}
 	if o.Synchronous {
 		settings["synchronous_commit"] = "remote_apply"
