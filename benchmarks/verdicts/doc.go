@@ -7,7 +7,8 @@
 //
 // TestServices has the cells for elections, jobs and leases, TestStatusAccepted those for jobs over HTTP, TestProbes those for
 // answers that lack fields, TestScenarios those for Play, and TestAvailability those for failovers and partial service.
-// Package recovery has a further table, for systems that stop serving.
+// Package recovery has a further table, for systems that stop serving and for the default promises. Leaks need a hunt, so their
+// cells are TestLeaks in package classicbugs.
 //
 // The full tier runs a sample, and the nightly tier every cell. To run some of them:
 //

@@ -88,6 +88,7 @@ var serviceCells = map[string]serviceCell{
 	"lease not declared":  {service{lease: time.Second}, "lock", "", "", fail, "claim its lease"},
 	"lease is shorter":    {service{lease: time.Second}, "lock", "lock lease of 3s", "", fail, "held twice"},
 	"lease is longer":     {service{lease: time.Hour}, "lock", "lock lease of 1s", "", fail, `Allow: []string{"no expiry"}`},
+	"longer, wrong clock": {service{lease: time.Hour}, "lock", "lock lease of 1s", "clock:n1:jump", fail, `Allow: []string{"no expiry"}`},
 	"late release":        {service{lease: time.Second, anyRelease: true}, "lock", "lock lease of 1s", "", fail, "after its own lease had ended"},
 	"late release, later": {service{lease: 7 * time.Second, anyRelease: true}, "lock", "lock lease of 7s", "", fail, "held twice"},
 }

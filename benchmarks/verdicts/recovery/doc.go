@@ -41,6 +41,9 @@
 // TestEndings has the cells about the end of a trial, against testdata/depot: a check that consumes what it reads, replicas
 // that must get no writes before it, nodes whose ports stay closed, and what the final restart may cure or cause.
 //
+// TestDefaults has the cells for the promises that a target file makes without mentioning them, against testdata/keeper.
+// Each fault or policy that allows a symptom also has cells in which it must not: another node, another time, another symptom.
+//
 // The full tier simulates a sample, with the patched runtime. The nightly tier simulates every cell, runs a sample in
 // the worlds process, netns and docker, and tries check-target on a client that has only locks. All need linux/amd64.
 // To run some cells with another seed, and keep their run directories:

@@ -44,6 +44,7 @@ var endings = map[string]ending{
 	"replicas/writable,roles":    {behavior: "local", roles: primaryAndRest, nemesis: "kill:n3", want: "PASS"},
 	"replicas/read-only":         {behavior: "read-only", nemesis: "kill:n3", want: "PASS", says: "not tried at each node"},
 	"peers/correct":              {nemesis: "kill:n3", want: "PASS"},
+	"peers/one-repeats,parallel": {behavior: "n3-twice", parallel: 3, nemesis: "kill:n2", want: "FAIL", says: "The load ran at several nodes"},
 	"peers/one-hangs":            {behavior: "hangs", nemesis: "kill:n3", want: "FAIL", says: "n3 did not recover"},
 	"peers/the-other-refuses":    {behavior: "refuses", nodes: 2, nemesis: "kill:n2", want: "FAIL", says: "n2 did not recover"},
 
@@ -60,22 +61,31 @@ var endings = map[string]ending{
 
 func TestEndings(t *testing.T) {
 	testtier.Nightly(t, "builds the command for the simulation")
-	binary, err := overlay.Binary(t.Context(), rebuild.Command, nil)
-	must(t, err)
-	depot := buildProgram(t, "./testdata/depot")
+	binary, depot := buildCommand(t), buildProgram(t, "./testdata/depot")
 	for name, e := range endings {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			run := exec.CommandContext(t.Context(), binary, "run", targetFile, "--world=sim", "--seed=1")
-			run.Dir = t.ArtifactDir()
-			run.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
-			write(t, run.Dir, targetFile, encode(e.file(depot)))
-			output, _ := run.CombinedOutput() // The verdict's line says more than the status.
-			text := strings.Join(strings.Fields(string(output)), " ")
-			if !strings.Contains(string(output), "\n"+e.want) || !strings.Contains(text, e.says) {
-				t.Errorf("want %s and %q, got:\n%s", e.want, e.says, output)
-			}
+			wantVerdict(t, binary, e.file(depot), e.want, e.says)
 		})
+	}
+}
+
+func buildCommand(t *testing.T) string {
+	binary, err := overlay.Binary(t.Context(), rebuild.Command, nil)
+	must(t, err)
+	return binary
+}
+
+// wantVerdict simulates a target file. A line of the output must begin with the verdict.
+func wantVerdict(t *testing.T, binary string, file object, verdict, says string) {
+	run := exec.CommandContext(t.Context(), binary, "run", targetFile, "--world=sim", "--seed=1")
+	run.Dir = t.ArtifactDir()
+	run.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
+	write(t, run.Dir, targetFile, encode(file))
+	output, _ := run.CombinedOutput() // The verdict's line says more than the status.
+	text := strings.Join(strings.Fields(string(output)), " ")
+	if !strings.Contains(string(output), "\n"+verdict) || !strings.Contains(text, says) {
+		t.Errorf("want %s and %q, got:\n%s", verdict, says, output)
 	}
 }
 

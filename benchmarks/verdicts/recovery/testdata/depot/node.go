@@ -16,6 +16,7 @@ import (
 //	local      it accepts records, and keeps them to itself
 //	read-only  it refuses records
 //	twice      it forwards each record twice
+//	n3-twice   only n3 does that
 //	hangs      n3 answers nothing after a restart
 //	refuses    it refuses everything after a restart
 //	set-up     it opens its port only at its first start
@@ -86,7 +87,8 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (n *node) forward(w http.ResponseWriter, path string) {
 	body, err := post(n.first, path)
-	if err == nil && n.does("twice") && strings.HasPrefix(path, "/add/") {
+	repeats := n.does("twice") || n.does("n3-twice") && n.name == "n3"
+	if err == nil && repeats && strings.HasPrefix(path, "/add/") {
 		body, err = post(n.first, path)
 	}
 	if err != nil {
