@@ -39,6 +39,7 @@ files:
     unix_socket_directories = ''
     max_connections = 1000
     max_wal_senders = 64
+    wal_keep_size = 256MB # so that a standby can catch up after any fault
     wal_receiver_timeout = 4s
     wal_sender_timeout = 4s
     synchronous_commit = remote_apply
