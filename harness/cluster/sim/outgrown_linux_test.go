@@ -5,6 +5,7 @@ package sim
 import (
 	"context"
 	"errors"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -40,6 +41,9 @@ func TestMainCrashesOnlyAtItsOwnLimit(t *testing.T) {
 				Name:    "filler",
 				Program: func(cluster.Place) cluster.Program { return cluster.Program{Main: fillDisk, SimulatedDisk: disk} },
 				Ready:   func(context.Context, cluster.Cluster) error { return nil },
+				Open: func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
+					return storeClient{c.Address(node), &http.Client{}}, nil
+				},
 			},
 		})
 		return result, err
