@@ -78,8 +78,7 @@ func checkServerKeepsItsVersions(t *testing.T, world string) {
 	for old, edited := range map[string]string{
 		`t\.Skip\(.*`: "",
 		`"testing"`:   `"testing"; "` + rebuild.Module + "/harness/cluster/" + world + `"`,
-		`Nodes: .*`:   "Nodes: 1, Rate: 50, Duration: 1e9,",
-		`Faults: .*`:  `Faults: "none", World: ` + world + ".World(),",
+		`Nodes: .*`:   `Nodes: 1, Rate: 50, Duration: 1e9, Faults: "none", World: ` + world + ".World(),",
 	} {
 		test = regexp.MustCompile(old).ReplaceAllString(test, edited)
 	}
