@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
+	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
@@ -94,7 +95,8 @@ func (w *watch) crashed(node cluster.Node, status string) {
 		}
 		return
 	}
-	if limit := fatalLimit(w.members.Cluster, node, w.ready); limit != "" {
+	invalidAccess := identity.IsInvalidAccess(status, strings.Join(told, "\n"))
+	if limit := fatalLimit(w.members.Cluster, node, w.ready, invalidAccess); limit != "" {
 		w.lost(node, fmt.Sprintf("ended (%s) %s", status, limit))
 		return
 	}

@@ -40,12 +40,13 @@ func recordUntested(c cluster.Cluster, recorder *recording.Recorder) {
 }
 
 // fatalLimit returns a clause on the limit of the simulation that explains why a node has just exited, or "".
-func fatalLimit(c cluster.Cluster, node cluster.Node, ready time.Time) string {
+// A lack of room does not explain an invalid access.
+func fatalLimit(c cluster.Cluster, node cluster.Node, ready time.Time, invalidAccess bool) string {
 	limited, ok := cluster.As[limitedCluster](c)
 	if !ok {
 		return ""
 	}
-	if limit := limited.Outgrown(node); limit != "" {
+	if limit := limited.Outgrown(node); limit != "" && !invalidAccess {
 		return "at the simulation's default limit on its " + limit
 	}
 	if refused := limited.Refusals(node).Fatal(ready); refused != "" {

@@ -213,13 +213,13 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 			return trial, err
 		}
 	}
-	warnings := c.unknownEvents(trial.Target)
+	notes := c.unknownEvents(trial.Target)
 	if t.Replay == "" && claimsOnlyAP(trial.Target) {
-		warnings = append(warnings, onlyAPWarning)
+		notes = append(notes, onlyAPNote)
 	}
-	for _, warning := range warnings {
-		if !slices.Contains(trial.Target.Notes, warning) {
-			trial.Target.Notes = append(slices.Clip(trial.Target.Notes), warning)
+	for _, note := range notes {
+		if !slices.Contains(trial.Target.Notes, note) {
+			trial.Target.Notes = append(slices.Clip(trial.Target.Notes), note)
 		}
 	}
 	if err := capability.CheckEngine(ctx, trial.Workload, trial.Options.Engine); err != nil {
@@ -240,8 +240,7 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	return trial, nil
 }
 
-const onlyAPWarning = `"cap: AP" alone is checked for linearizability, which an AP system gives up; add what it promises ` +
-	`to claims, such as "guarantees: [converges]" or "expect: [stale read, lost commit]"`
+const onlyAPNote = `"cap: AP" without "guarantees" or "expect" is checked for linearizability`
 
 // claimsOnlyAP reports whether a target file and the flags say only that the system is AP.
 func claimsOnlyAP(target harness.Target) bool {

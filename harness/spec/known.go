@@ -10,9 +10,10 @@ import (
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
-// unknownEvents returns a warning for each event in the target's known findings that no fault of the catalog causes.
-// That is no error, because another program may define the fault.
-func (c Catalog) unknownEvents(target harness.Target) (warnings []string) {
+// unknownEvents returns a note for each event in the target's known findings that no fault of the catalog causes.
+// That is no error, because another program may define the fault, and such an entry can hide nothing.
+func (c Catalog) unknownEvents(target harness.Target) (notes []string) {
+	const format = "%q in the known finding %q is not the name of a fault, so the entry accepts nothing"
 	kinds := []identity.Kind{identity.Restart}
 	for _, family := range history.Families {
 		kinds = append(kinds, identity.KindOf(family.Name))
@@ -23,9 +24,9 @@ func (c Catalog) unknownEvents(target harness.Target) (warnings []string) {
 	for _, finding := range policy.Of(target.Claim).Known() {
 		for _, need := range finding.Needs {
 			if !slices.Contains(kinds, need.General()) {
-				warnings = append(warnings, fmt.Sprintf("%q in the known finding %q is not the name of a fault, so the entry accepts nothing", need, finding.Text))
+				notes = append(notes, fmt.Sprintf(format, need, finding.Text))
 			}
 		}
 	}
-	return warnings
+	return notes
 }

@@ -17,8 +17,8 @@ func TestMisspelledEventOfAKnownFinding(t *testing.T) {
 			"lost commit after restart":           "bug 3",
 		}},
 	}
-	warnings := Catalog{}.unknownEvents(target)
-	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], `"pouse"`) {
-		t.Errorf("got %q, want one warning about pouse", warnings)
+	notes := Catalog{}.unknownEvents(target)
+	if len(notes) != 1 || !strings.HasPrefix(notes[0], `"pouse"`) {
+		t.Errorf("got %q, want one note about pouse", notes)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-func TestAPAloneWarns(t *testing.T) {
+func TestAPAloneIsNoted(t *testing.T) {
 	for _, test := range []struct {
 		name, file string
 		claim      history.Claim
@@ -24,7 +24,7 @@ func TestAPAloneWarns(t *testing.T) {
 		target := store
 		target.File, target.Claim = test.file, test.claim
 		trial, err := catalogOf(target).Resolve(t.Context(), Trial{Target: "store", Allow: test.allow})
-		if err != nil || slices.Contains(trial.Target.Notes, onlyAPWarning) != test.asks {
+		if err != nil || slices.Contains(trial.Target.Notes, onlyAPNote) != test.asks {
 			t.Errorf("%s: got %q, %v", test.name, trial.Target.Notes, err)
 		}
 	}

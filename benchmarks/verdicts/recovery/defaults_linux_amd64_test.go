@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"testing"
-
-	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A defaultCell is about a promise that the target file does not mention, or about a fault that allows a symptom.
@@ -65,15 +63,10 @@ var defaultCells = map[string]defaultCell{
 }
 
 func TestDefaults(t *testing.T) {
-	testtier.Nightly(t, "builds the command for the simulation")
-	binary, keeper := buildCommand(t), buildProgram(t, "./testdata/keeper")
-	for name, c := range defaultCells {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			wantVerdict(t, binary, c.file(keeper), c.want, c.says)
-		})
-	}
+	runCells(t, "./testdata/keeper", defaultCells)
 }
+
+func (c defaultCell) verdict() (want, says string) { return c.want, c.says }
 
 func (c defaultCell) file(keeper string) object {
 	program := []string{keeper, "{{.Node}}", "{{.Listen}}", "{{.Peers.n1}}"}

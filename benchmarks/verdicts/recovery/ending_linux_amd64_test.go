@@ -60,12 +60,25 @@ var endings = map[string]ending{
 }
 
 func TestEndings(t *testing.T) {
+	runCells(t, "./testdata/depot", endings)
+}
+
+// A commandCell is a target file for a program, with the start of its verdict's line and words of its output.
+type commandCell interface {
+	file(program string) object
+	verdict() (want, says string)
+}
+
+func (e ending) verdict() (want, says string) { return e.want, e.says }
+
+func runCells[C commandCell](t *testing.T, pkg string, cells map[string]C) {
 	testtier.Nightly(t, "builds the command for the simulation")
-	binary, depot := buildCommand(t), buildProgram(t, "./testdata/depot")
-	for name, e := range endings {
+	binary, program := buildCommand(t), buildProgram(t, pkg)
+	for name, cell := range cells {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantVerdict(t, binary, e.file(depot), e.want, e.says)
+			want, says := cell.verdict()
+			wantVerdict(t, binary, cell.file(program), want, says)
 		})
 	}
 }

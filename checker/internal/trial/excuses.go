@@ -7,17 +7,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/lazy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/record/defaults"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
-
-// invalidAccess matches the status or the last words of a program that has used memory or a value that it does not have.
-var invalidAccess = lazy.Regexp(`(?i)runtime error: |fatal error: concurrent map|SIGSEGV|segmentation (fault|violation)|exit status 139\b|` +
-	`Null(Pointer|Reference)Exception|IndexOutOfBoundsException|'NoneType' object|index out of bounds|on a .None. value`)
 
 // excused reports whether a fault explains a crash or a forbidden log line.
 func excused(run *history.Run, e history.Event) bool {
@@ -62,7 +57,7 @@ func precedes(e history.Event, f incident.Incident) bool {
 // explains reports whether a fault that leaves the files intact explains the way in which a node has reacted. A node may
 // exit, and may panic or abort if it says that its disk has failed. Nothing explains an invalid access or another forbidden line.
 func explains(run *history.Run, f incident.Incident, e history.Event) bool {
-	if invalidAccess().MatchString(e.Detail + "\n" + e.Reason) {
+	if identity.IsInvalidAccess(e.Detail, e.Reason) {
 		return false
 	}
 	if e.Type == history.Logged {

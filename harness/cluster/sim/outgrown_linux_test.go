@@ -5,6 +5,7 @@ package sim
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -29,17 +30,26 @@ func fillDisk(place cluster.Place) error {
 	return errors.New("giving up")
 }
 
+// fillDiskCarelessly then uses a file that it could not write.
+func fillDiskCarelessly(place cluster.Place) error {
+	var written []int
+	if err := fillDisk(place); err == nil {
+		written = append(written, 1)
+	}
+	return fmt.Errorf("wrote %d", written[0])
+}
+
 func TestMainCrashesOnlyAtItsOwnLimit(t *testing.T) {
 	wantProcesses(t)
 	testtier.Full(t, "writes 1 GiB")
 	unloaded, err := workloads.ByName("none")
 	must(t, err)
-	run := func(disk int64) (checker.Result, error) {
+	run := func(main func(cluster.Place) error, disk int64) (checker.Result, error) {
 		_, result, err := harness.Run(t.Context(), harness.Trial{
 			World: World(), Workload: unloaded, Nodes: 1, Seed: 1, Duration: 2 * time.Second, Dir: filepath.Join(t.TempDir(), "run"),
 			Target: harness.Target{
 				Name:    "filler",
-				Program: func(cluster.Place) cluster.Program { return cluster.Program{Main: fillDisk, SimulatedDisk: disk} },
+				Program: func(cluster.Place) cluster.Program { return cluster.Program{Main: main, SimulatedDisk: disk} },
 				Ready:   func(context.Context, cluster.Cluster) error { return nil },
 				Open: func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
 					return storeClient{c.Address(node), &http.Client{}}, nil
@@ -48,11 +58,14 @@ func TestMainCrashesOnlyAtItsOwnLimit(t *testing.T) {
 		})
 		return result, err
 	}
-	if result, err := run(16 << 20); err != nil || result.AsClaimed != checker.NotAsClaimed {
+	if result, err := run(fillDisk, 16<<20); err != nil || result.AsClaimed != checker.NotAsClaimed {
 		t.Errorf("at its own limit: got %s and the error %v, want a crash", result.AsClaimed, err)
 	}
-	if _, err := run(0); err == nil || !strings.Contains(err.Error(), "default limit on its disk; set simulated-disk") {
+	if _, err := run(fillDisk, 0); err == nil || !strings.Contains(err.Error(), "default limit on its disk; set simulated-disk") {
 		t.Errorf("at the default limit: got the error %v", err)
+	}
+	if result, err := run(fillDiskCarelessly, 0); err != nil || result.AsClaimed != checker.NotAsClaimed {
+		t.Errorf("with an index out of range at the default limit: got %s and the error %v, want a crash", result.AsClaimed, err)
 	}
 }
 

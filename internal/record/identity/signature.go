@@ -79,6 +79,14 @@ func IsAbnormal(status, quoted string) bool {
 	return code == rustPanic && strings.Contains(quoted, "panicked at") || slices.ContainsFunc(strings.Split(quoted, "\n"), goPanic().MatchString)
 }
 
+var invalidAccess = lazy.Regexp(`(?i)runtime error: |fatal error: concurrent map|SIGSEGV|segmentation (fault|violation)|exit status 139\b|` +
+	`Null(Pointer|Reference)Exception|IndexOutOfBoundsException|'NoneType' object|index out of bounds|on a .None. value`)
+
+// IsInvalidAccess reports whether a program's status or last words say that it has used memory or a value that it does not have.
+func IsInvalidAccess(status, quoted string) bool {
+	return invalidAccess().MatchString(status + "\n" + quoted)
+}
+
 // panicking returns the function of a Go stack trace that has caused the panic, or "".
 func panicking(lines []string) string {
 	for _, line := range lines {
