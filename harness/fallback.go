@@ -44,7 +44,8 @@ func (t *trialPlan) checkPorts(ctx context.Context, err error) error {
 	if t.Fallback != nil && t.Fallback.Supports(ctx, cluster.CutFault) == nil {
 		return bypassed{"a node cannot listen on its address while the nodes share 127.0.0.1"}
 	}
-	return fmt.Errorf("%w; a local process can listen only on its Listen addresses, so a server that needs a fixed port or its advertised address must run in the netns world", err)
+	return fmt.Errorf("%w; a local process can listen only on its Listen addresses, and only with SO_REUSEADDR, so a server that "+
+		"lacks that option, or needs a fixed port or its advertised address, must run in the netns world", err)
 }
 
 // fallBack returns the plan in the Fallback world, if err calls for another attempt there.

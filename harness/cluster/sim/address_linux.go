@@ -8,6 +8,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
+// reboot frees the ports that a node's closed connections still hold.
+func (s *simulation) reboot(name cluster.Node) {
+	if s.system != nil {
+		s.system.stack.Reboot(name)
+	}
+}
+
 // ChangeAddress implements cluster.AddressChanger.
 func (s *simulation) ChangeAddress(_ context.Context, name cluster.Node) (address netip.Addr, err error) {
 	err = s.act("change the address of", name, func(n *node) (err error) {

@@ -286,6 +286,7 @@ func (n *node) harm(harm cluster.Harm) error {
 	}
 	if isPowerLoss(harm) {
 		n.simulation.network.cutPower(n.place.Node)
+		n.simulation.reboot(n.place.Node)
 	}
 	n.contents.Note(harm)
 	return nil

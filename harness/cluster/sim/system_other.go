@@ -20,6 +20,7 @@ type (
 
 func (*simulation) startSystem(uint64, map[string]cluster.Program) error { return errNeedsLinux }
 func (s *simulation) startServices() cluster.Cluster                     { return s }
+func (*simulation) reboot(cluster.Node)                                  {}
 func (*system) close() error                                             { return nil }
 func (*machine) prepare() (cluster.Program, error)                       { return cluster.Program{}, errNeedsLinux }
 func (*machine) runInit(cluster.Program) error                           { return errNeedsLinux }

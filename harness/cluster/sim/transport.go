@@ -120,6 +120,9 @@ func (s *stream) State() sockets.StreamState {
 	s.settle()
 	state, at := sockets.StreamState{WritesShut: s.writesShut, Failure: cmp.Or(s.over, s.failure), Until: s.nextEvent()}, now()
 	state.Unread, state.Ended = s.arrived()
+	if s.late && state.Failure == nil { // The closed peer has answered a write with a reset.
+		state.Failure = syscall.EPIPE
+	}
 	if i := slices.IndexFunc(s.packets[s.read:], func(p packet) bool { return p.due > at }); i >= 0 {
 		state.Until = min(state.Until, s.packets[s.read+i].due)
 	}

@@ -80,6 +80,13 @@ func (n *inode) touch() {
 	n.changed = n.modified
 }
 
+// noteChange sets the ctime of a file whose names have changed, if there is one.
+func (n *inode) noteChange() {
+	if n != nil {
+		n.changed = n.disk.now()
+	}
+}
+
 func (n *inode) kind() uint32 { return n.mode & unix.S_IFMT }
 
 func (n *inode) isDir() bool { return n.kind() == unix.S_IFDIR }

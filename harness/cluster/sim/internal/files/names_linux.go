@@ -33,6 +33,7 @@ func (l location) add(n *inode) error {
 		n.linkable = false
 		l.dir.touch()
 		if n.links > 1 {
+			n.noteChange()
 			n.announce(unix.IN_ATTRIB, 0, "")
 		}
 		l.dir.announce(n.withKind(unix.IN_CREATE), 0, l.name)
@@ -66,7 +67,9 @@ func (l location) replace(from *location) error {
 			c.Text = from.describe("renamed to " + l.dir.disk.relative(l.path()))
 			from.dir.move(from.name, l.dir, l.name)
 			from.dir.touch()
+			from.node.noteChange()
 		}
+		l.node.noteChange()
 		l.notifyReplaced(from)
 		c.Undo = func() error {
 			if from != nil {
@@ -90,6 +93,8 @@ func (l location) exchange(other location) error {
 	return l.change(func() lossy.Change {
 		l.dir.swap(l.name, other.dir, other.name)
 		other.dir.touch()
+		l.node.noteChange()
+		other.node.noteChange()
 		other.notifyMoved(l)
 		l.notifyMoved(other)
 		return lossy.Change{

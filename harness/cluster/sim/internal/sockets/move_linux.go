@@ -21,6 +21,7 @@ func (s *Stack) ChangeAddress(name cluster.Node) (netip.Addr, error) {
 	if err != nil {
 		return address, err
 	}
+	s.Reboot(name)
 	h := s.named(name)
 	s.vacated[h.address] = true
 	delete(s.vacated, address)

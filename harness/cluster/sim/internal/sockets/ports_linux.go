@@ -19,6 +19,7 @@ type port struct {
 // ports are those of one host, or of all that share a loopback interface.
 type ports struct {
 	bound      []*socket
+	claims     []*claim
 	ephemeral  int            // how many have been chosen
 	lastOwners map[port]*host // nil unless they are shared
 }
@@ -61,7 +62,7 @@ func (s *socket) bind(address netip.AddrPort) error {
 		return unix.EINVAL
 	case !address.Addr().IsUnspecified() && !h.isLocal(address.Addr()):
 		return unix.EADDRNOTAVAIL
-	case address.Port() == 0 || s.conflicts(address, false):
+	case address.Port() == 0 || s.conflicts(address, false) || s.isClaimed(address):
 		return unix.EADDRINUSE
 	}
 	s.local, h.bound = address, append(h.bound, s)

@@ -7,14 +7,19 @@ import (
 	"io"
 	"net/netip"
 	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
-// backlog bounds the connections that wait to be accepted.
-const backlog = 4096
+// maxBacklog bounds the connections that wait to be accepted, as net.core.somaxconn does.
+const maxBacklog = 4096
+
+// synPauses are the seconds between the SYNs of a connection that gets no answer (tcp_syn_linear_timeouts and tcp_syn_retries).
+var synPauses = []int{1, 1, 1, 1, 1, 2, 4, 8, 16, 32, 64}
 
 // A socket is a descriptor of an endpoint. Package net polls each descriptor separately.
 type socket struct {
@@ -44,7 +49,11 @@ type endpoint struct {
 	broken        bool // the stream has failed, and a call has returned that error
 	unread        bool // the process has read ahead, and not used all of it
 
+	claim     *claim // nil unless it is a connection that a TCP listener has accepted
+	shutFirst bool   // it has finished writing before the peer
+
 	listening bool
+	backlog   int       // of TCP; one more connection than this may wait
 	incoming  []*socket // connections to accept
 
 	inbox []datagram // in order of arrival
@@ -87,7 +96,7 @@ func (e *endpoint) isInternet() bool { return e.family == unix.AF_INET || e.fami
 
 func (e *endpoint) isTCP() bool { return e.isInternet() && e.kind == unix.SOCK_STREAM }
 
-func (s *socket) listen() error {
+func (s *socket) listen(backlog int) error {
 	if s.kind != unix.SOCK_STREAM && s.kind != unix.SOCK_SEQPACKET || s.remote.IsValid() {
 		return unix.EOPNOTSUPP
 	}
@@ -102,6 +111,7 @@ func (s *socket) listen() error {
 		return unix.EADDRINUSE
 	}
 	s.listening = true
+	s.backlog = int(min(uint32(backlog), maxBacklog)) // A negative one means the most.
 	return s.bindIfUnbound()
 }
 
@@ -170,23 +180,53 @@ func (s *socket) connect(to netip.AddrPort) error {
 	return unix.EINPROGRESS
 }
 
-func (s *socket) handshake(ctx context.Context, target *host) {
+// errQueueFull means that a listener has dropped a SYN.
+var errQueueFull = errors.New("the listener's queue is full")
+
+// sendSYN makes one attempt to connect.
+func (s *socket) sendSYN(ctx context.Context, target *host) (Stream, error) {
 	stack, from, to := s.owner.stack, s.owner.sender(target), s.remote
 	if served, direct := s.servedPort(to); direct && target != s.owner.host {
 		from, to = "", served
 	}
+	dropped := false
 	stream, err := stack.connect(ctx, from, target, to.Port(), func(far Stream) bool {
 		listener := target.receiver(unix.SOCK_STREAM, s.local, to)
-		if listener == nil || len(listener.incoming) >= backlog || stack.vacated[to.Addr()] {
+		if listener == nil || stack.vacated[to.Addr()] {
+			return false
+		}
+		if dropped = len(listener.incoming) > listener.backlog; dropped {
 			return false
 		}
 		accepted := listener.owner.newSocket(listener.family, unix.SOCK_STREAM)
 		accepted.local, accepted.remote, accepted.options = to, s.local, listener.options
 		accepted.attach(far)
+		accepted.claimPort()
 		listener.incoming = append(listener.incoming, accepted)
 		listener.wakeReaders(0)
 		return true
 	})
+	if dropped {
+		return nil, errQueueFull
+	}
+	return stream, err
+}
+
+// establish connects, and waits as Linux does while the listener's queue is full (listen(2)).
+func (s *socket) establish(ctx context.Context, target *host) (Stream, error) {
+	for _, pause := range synPauses {
+		if stream, err := s.sendSYN(ctx, target); !errors.Is(err, errQueueFull) {
+			return stream, err
+		}
+		if !concurrently.Sleep(ctx, time.Duration(pause)*time.Second) {
+			break
+		}
+	}
+	return nil, unix.ETIMEDOUT
+}
+
+func (s *socket) handshake(ctx context.Context, target *host) {
+	stream, err := s.establish(ctx, target)
 	s.cancelConnect()
 	s.cancelConnect = nil
 	switch {
@@ -283,6 +323,8 @@ func (s *socket) send(p []byte, to address) (int, error) {
 		return n, nil
 	case s.family == unix.AF_UNIX && err != unix.EAGAIN:
 		return 0, unix.EPIPE
+	case errors.Is(err, unix.EPIPE):
+		s.broken = s.stream.State().Failure != nil
 	}
 	return 0, s.report(errnoOf(err), unix.EPIPE)
 }
@@ -316,7 +358,7 @@ func (s *socket) shutdown(how int) error {
 		return nil
 	case s.kind == unix.SOCK_DGRAM:
 		return syscalls.Refusal{What: "the system call shutdown on a datagram socket", Err: unix.ENOTCONN}
-	case s.stream == nil:
+	case s.stream == nil || s.hasEnded():
 		return unix.ENOTCONN
 	}
 	if how != unix.SHUT_WR {
@@ -324,9 +366,19 @@ func (s *socket) shutdown(how int) error {
 		s.wakeReaders(0)
 	}
 	if how != unix.SHUT_RD {
+		s.shutFirst = s.shutFirst || !s.stream.State().Ended
 		s.stream.CloseWrite()
 	}
 	return nil
+}
+
+// hasEnded reports whether a TCP connection has failed, or both ends have finished writing. It then has no peer.
+func (e *endpoint) hasEnded() bool {
+	if !e.isTCP() || e.stream == nil {
+		return false
+	}
+	state := e.stream.State()
+	return state.Failure != nil || state.Ended && state.WritesShut
 }
 
 // close closes the descriptor, and the endpoint if it was the last. With reset, the peer then gets
@@ -353,12 +405,14 @@ func (e *endpoint) release(reset bool) {
 	for _, unaccepted := range e.incoming {
 		unaccepted.close(true)
 	}
+	resets := reset || e.unread || e.isTCP() && e.options.resetsOnClose()
+	e.releasePort(resets)
 	switch {
 	case e.kind == unix.SOCK_SEQPACKET && e.peer != nil:
 		e.shutPackets(unix.SHUT_RDWR)
 	case e.cancelConnect != nil:
 		e.cancelConnect()
-	case e.stream != nil && (reset || e.unread || e.isTCP() && e.options.resetsOnClose()):
+	case e.stream != nil && resets:
 		e.stream.Abort()
 	case e.stream != nil:
 		_ = e.stream.Close() // it cannot fail

@@ -182,13 +182,13 @@ func (s *socket) configure(c *syscalls.Call) error {
 			return s.connect(to.AddrPort)
 		}
 	case unix.SYS_LISTEN:
-		return s.listen()
+		return s.listen(c.Int(1))
 	case unix.SYS_SHUTDOWN:
 		return s.shutdown(c.Int(1))
 	case unix.SYS_GETSOCKNAME:
 		encodeAddress(c.Pointer(1), (*uint32)(c.Pointer(2)), s.family, address{s.local, s.name})
 	case unix.SYS_GETPEERNAME:
-		if !s.remote.IsValid() && s.peer == nil || s.cancelConnect != nil {
+		if !s.remote.IsValid() && s.peer == nil || s.cancelConnect != nil || s.hasEnded() {
 			return unix.ENOTCONN
 		}
 		encodeAddress(c.Pointer(1), (*uint32)(c.Pointer(2)), s.family, address{s.remote, s.peerName})

@@ -121,7 +121,7 @@ func (s *socket) tcpInfo() unix.TCPInfo {
 	info := unix.TCPInfo{State: closed, Rto: 200_000, Rtt: 500, Rttvar: 250, Pmtu: 1500, Snd_cwnd: 10, Snd_mss: segmentSize, Rcv_mss: segmentSize, Advmss: segmentSize}
 	switch {
 	case s.listening:
-		info.State, info.Unacked, info.Sacked = listening, uint32(len(s.incoming)), backlog
+		info.State, info.Unacked, info.Sacked = listening, uint32(len(s.incoming)), uint32(s.backlog)
 	case s.cancelConnect != nil:
 		info.State = connecting
 	case s.stream != nil:

@@ -139,7 +139,7 @@ func (s *socket) connectUnix(name string) error {
 	case s.kind == unix.SOCK_DGRAM:
 		s.peer, s.peerName = found, found.name
 		return nil
-	case !found.listening || len(found.incoming) >= backlog:
+	case !found.listening || len(found.incoming) >= maxBacklog:
 		return unix.ECONNREFUSED
 	case s.peer != nil:
 		return unix.EISCONN
