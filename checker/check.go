@@ -34,7 +34,7 @@ func Check(ctx context.Context, run *history.Run, model Model, options Options) 
 	found := c.collect(ctx)
 	result := c.decide(found)
 	result.Client = mistake.Text
-	if options.Drawing != "" && ctx.Err() == nil { // else that of an older check is worth more
+	if options.Drawing != "" && ctx.Err() == nil {
 		if err := c.model.draw(c.run, result.Foremost(c.run.Manifest.Claim), options.Drawing); err != nil {
 			result.Notes = append(result.Notes, fmt.Sprintf("Could not write the Porcupine visualization: %v.", err))
 		}

@@ -371,7 +371,7 @@ func compareLocks(t *testing.T, of Model, reentrant bool) {
 		}
 		// Every candidate must be one, not only those that are shown.
 		for _, c := range locks.Candidates("l", reentrant, model.Pointers(operations), &counts.Lock{}) {
-			if plainPorcupineLock(c.Witness, reentrant) || len(c.Witness) > 4 || c.Violation(&history.Run{}).Sentence == "" {
+			if plainPorcupineLock(c.Witness, reentrant) || len(c.Witness) > 4 || c.Violation(&history.Run{}, nil).Sentence == "" {
 				t.Fatalf("seed %d: %s is no witness:\n%s\nof\n%s", seed, c.Anomaly, script.List(c.Witness), script.List(operations))
 			}
 		}

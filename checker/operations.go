@@ -33,8 +33,8 @@ import (
 //
 // Partitions, as the model makes them, are the result's keys, numbered from 1.
 // Several are decided at the same time, so the model's functions are called by
-// several goroutines; they must be pure. One that panics ends the program, as it
-// does with Porcupine. A StepContext is told when the time is over; a Step that
+// several goroutines; they must be pure. If Step panics, the verdict is
+// unknown, and names the panic. A StepContext is told when the time is over; a Step that
 // does not come back cannot be stopped.
 //
 // The engine is Search, which is two searches, or Porcupine; the default is both: Porcupine

@@ -490,7 +490,7 @@ func TestQueueAgreesWithPorcupine(t *testing.T) {
 		// Every candidate must be one, not only those that are shown.
 		candidates, _ := queues.Candidates("q", true, false, history.Never, model.Pointers(operations), &counts.Queue{}, &model.Losses{})
 		for _, c := range candidates {
-			if plainPorcupineQueue(c.Witness) || c.Violation(&history.Run{}).Sentence == "" {
+			if plainPorcupineQueue(c.Witness) || c.Violation(&history.Run{}, nil).Sentence == "" {
 				t.Fatalf("seed %d: %s is no witness:\n%s\nof\n%s", seed, c.Anomaly, script.List(c.Witness), script.List(operations))
 			}
 			if slices.ContainsFunc(c.Witness, func(o history.Operation) bool { return o.Kind == history.Dequeue && o.Outcome == history.Info }) {

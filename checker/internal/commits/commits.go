@@ -77,6 +77,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 // A batch is the transactions of one key.
 type batch struct {
 	run          *history.Run
+	calm         *calmTimes
 	transactions []*transaction
 	byNumber     map[int64]*transaction
 	last         map[string]*history.Operation // by node: the last time that it told its decisions
@@ -85,7 +86,7 @@ type batch struct {
 // read orders what was told by transaction. Of equal answers of one participant, the first
 // counts; but the last that it had not decided.
 func read(run *history.Run, operations []*history.Operation) (*batch, error) {
-	b := &batch{run: run, byNumber: map[int64]*transaction{}, last: map[string]*history.Operation{}}
+	b := &batch{run: run, calm: newCalmTimes(run), byNumber: map[int64]*transaction{}, last: map[string]*history.Operation{}}
 	for _, o := range operations {
 		if o.Kind == history.Commit {
 			if err := b.ask(o); err != nil {
@@ -177,7 +178,7 @@ func (b *batch) judge(t *transaction) []model.Candidate {
 	if committed != nil && aborted != nil {
 		all = append(all, t.conflict())
 	}
-	if t.asked != nil && t.needless(b.run) {
+	if t.asked != nil && b.needless(t) {
 		all = append(all, t.candidate(anomaly.NeedlessAbort, needless(t), false, aborted))
 	}
 	for _, node := range t.nodes {
@@ -228,12 +229,12 @@ func (t *transaction) conflict() model.Candidate {
 
 // needless reports whether a transaction was aborted although all could commit it, no
 // fault was in force, nor lately, and the answer came before any time-out was over.
-func (t *transaction) needless(run *history.Run) bool {
+func (b *batch) needless(t *transaction) bool {
 	o := t.asked
-	if run.History.Untimed || o.Outcome != history.Fail || o.Error != "" || t.refusing != "" || o.Complete-o.Invoke >= LeastTimeout {
+	if b.run.History.Untimed || o.Outcome != history.Fail || o.Error != "" || t.refusing != "" || o.Complete-o.Invoke >= LeastTimeout {
 		return false
 	}
-	since, calm := calm(run, o.Complete+eve)
+	since, calm := b.calm.at(o.Complete + eve)
 	return calm && since+Bound <= o.Invoke
 }
 
@@ -242,7 +243,7 @@ func (b *batch) overdue(t *transaction, a *answer) bool {
 	if b.run.History.Untimed || a.Invoke < t.asked.Complete+Bound {
 		return false
 	}
-	since, calm := calm(b.run, a.Invoke)
+	since, calm := b.calm.at(a.Invoke)
 	return calm && since+Bound <= a.Invoke
 }
 
@@ -303,7 +304,7 @@ func (t *transaction) candidate(name anomaly.Name, text func(sentence.Teller) st
 	if name == anomaly.Undecided { // The deadline runs from the end of the call.
 		c.Told = concerned
 	}
-	c.WitnessTold(recorded)
+	c.Complete = func(c *model.Candidate) { c.WitnessTold(recorded) }
 	return c
 }
 

@@ -171,11 +171,13 @@ func (e *element) count(total *counts.Set, reads []*history.Operation, missedBy 
 
 // only returns a copy of an operation without the other elements in its output.
 func (e *element) only(found *model.Evident, o *history.Operation) *history.Operation {
-	switch {
-	case o.Kind != history.ReadAll:
+	if o.Kind != history.ReadAll {
 		return o
-	case slices.Contains(o.Output.Ints(), e.number):
-		return found.Abridged(o, history.Ints(e.number))
 	}
-	return found.Abridged(o, history.Value{})
+	return found.Abridged(o, func(whole history.Value) history.Value {
+		if slices.Contains(whole.Ints(), e.number) {
+			return history.Ints(e.number)
+		}
+		return history.Value{}
+	})
 }

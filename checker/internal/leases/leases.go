@@ -10,7 +10,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
@@ -172,13 +174,23 @@ func (l *lease) firstAbsence(absent []*history.Operation) *history.Operation {
 	return slices.MinFunc(later, model.ByCompletion)
 }
 
-// mayBeStale reports whether a replica that had not yet received the grant may have found the key absent. It has
+// staleness returns the function that reports whether a replica that had not yet received the grant may have found the key absent. It has
 // received it if its node had shown the key and never does again. After a fault that proves nothing, because the node
 // may have restarted, or may pass requests on to another one.
-func (l *lease) mayBeStale(absent *history.Operation) bool {
-	return absent.Kind == kv.Get && (absent.Node == "" || absent.Complete >= l.firstFault ||
-		!slices.ContainsFunc(l.present, func(o *history.Operation) bool { return o.Node == absent.Node && o.Complete < absent.Invoke }) ||
-		slices.ContainsFunc(l.present, func(o *history.Operation) bool { return o.Complete > absent.Invoke }))
+func (l *lease) staleness() func(absent *history.Operation) bool {
+	firstShown, lastShown := map[string]time.Duration{}, time.Duration(math.MinInt64)
+	for _, o := range l.present {
+		if first, found := firstShown[o.Node]; !found || o.Complete < first {
+			firstShown[o.Node] = o.Complete
+		}
+		lastShown = max(lastShown, o.Complete)
+	}
+	return func(absent *history.Operation) bool {
+		first, found := firstShown[absent.Node]
+		hadShown := absent.Node != "" && found && first < absent.Invoke
+		hasReceived := hadShown && lastShown <= absent.Invoke && absent.Complete < l.firstFault
+		return absent.Kind == kv.Get && !hasReceived
+	}
 }
 
 // about runs a check on some of the operations that found the key absent. If the claim allows stale reads, a violation
@@ -188,7 +200,7 @@ func (l *lease) about(absent []*history.Operation, check func(gone *history.Oper
 	if len(found) == 0 || policy.Of(l.run.Manifest.Claim).Either(found[0].Anomaly, anomaly.StaleRead) != anomaly.StaleRead {
 		return found
 	}
-	if certain := check(l.firstAbsence(slices.DeleteFunc(slices.Clone(absent), l.mayBeStale))); len(certain) > 0 {
+	if certain := check(l.firstAbsence(slices.DeleteFunc(slices.Clone(absent), l.staleness()))); len(certain) > 0 {
 		return certain
 	}
 	found[0].Anomaly = anomaly.StaleRead
@@ -203,7 +215,11 @@ func (l *lease) early(gone *history.Operation) []anomaly.Violation {
 	// The witness needs only the last renewal that was in time for each deadline.
 	for last := l.grant; gone.Complete >= last.Invoke+life; chain = append(chain, last) {
 		previous := last
-		for _, o := range l.renewals {
+		later := sort.Search(len(l.renewals), func(i int) bool { return l.renewals[i].Invoke > previous.Invoke })
+		for _, o := range l.renewals[later:] {
+			if o.Invoke >= previous.Invoke+life {
+				break
+			}
 			if o.Outcome == history.OK && o.Invoke > last.Invoke && o.Complete < previous.Invoke+life {
 				last = o
 			}

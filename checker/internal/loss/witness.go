@@ -106,7 +106,7 @@ func Witness(run *history.Run, name anomaly.Name, headline string, updates []*ac
 	}
 	c.During = sentence.SpanOf(c.Told...)
 	c.Text = func(sentence.Teller) string { return headline + ": " + strings.Join(clauses, "; ") }
-	return c.Violation(run)
+	return c.Violation(run, nil)
 }
 
 // earlyObserver returns the operation that first saw the value of a register's read, if only that shows by when its write

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
+	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
@@ -48,6 +49,8 @@ type Answer struct {
 	Majority, Minority             counts.Sides // the stale reads, by the side of a partition
 	Lost                           Losses
 	Staleness                      *counts.Staleness
+
+	failures sentence.Failures
 }
 
 // NewAnswer is of no keys.
@@ -65,7 +68,7 @@ func (a *Answer) Decided(engine, why, key string) {
 
 // Add takes in what was found about one key, and why not all was.
 func (a *Answer) Add(run *history.Run, confirmed Confirmed, err error, what string, operations int, budget court.Budget) {
-	violations := xslices.Map(confirmed.Candidates, func(c Candidate) anomaly.Violation { return c.Violation(run) })
+	violations := xslices.Map(confirmed.Candidates, func(c Candidate) anomaly.Violation { return c.Violation(run, &a.failures) })
 	a.Told(violations, confirmed.First)
 	a.Left(err, what, operations, budget)
 }

@@ -37,13 +37,15 @@ type Candidate struct {
 	First time.Duration
 	// Explained asks Porcupine whether there is an order after all.
 	Explained func(context.Context, *court.Memory) (bool, error)
+	// Complete, if not nil, makes the witness. Confirm calls it only for the few candidates that are shown.
+	Complete func(*Candidate)
 	// ConfirmedBy is the engine behind Explained. Confirm sets it to Porcupine if it is empty.
 	ConfirmedBy string
 }
 
-// Violation is the candidate, told.
-func (c Candidate) Violation(run *history.Run) anomaly.Violation {
-	teller := sentence.Teller{Run: run, Key: c.Key, Elements: c.Elements}
+// Violation is the candidate, told. The failures may be nil.
+func (c Candidate) Violation(run *history.Run, failures *sentence.Failures) anomaly.Violation {
+	teller := sentence.Teller{Run: run, Key: c.Key, Elements: c.Elements, Failures: failures}
 	faults := sentence.Faults(run, c.During, c.Nodes...)
 	return anomaly.Violation{
 		Anomaly: c.Anomaly, Also: c.Also, Key: c.Key, Witness: c.Witness, Omissions: c.Omissions, Elements: c.Elements, Edges: c.Edges, ConfirmedBy: c.ConfirmedBy,
@@ -82,6 +84,9 @@ func Confirm(ctx context.Context, memory *court.Memory, candidates []Candidate) 
 			if err != nil {
 				doubts[c.Anomaly] = cmp.Or(doubts[c.Anomaly], err)
 				continue
+			}
+			if c.Complete != nil {
+				c.Complete(&c)
 			}
 			c.ConfirmedBy = cmp.Or(c.ConfirmedBy, Porcupine)
 			confirmed.Candidates = append(confirmed.Candidates, c)
@@ -186,20 +191,26 @@ func Returns(o *history.Operation) time.Duration {
 // Evident collects violations whose witnesses contradict a model's definition directly, so that
 // there is no order to search for. It keeps the first PerKey of each anomaly.
 type Evident struct {
-	Key      string
-	found    []Candidate
-	shown    map[anomaly.Name]int
-	recorded map[*history.Operation]*history.Operation // see Abridged
+	Key          string
+	found        []Candidate
+	shown        map[anomaly.Name]int
+	recorded     map[*history.Operation]*history.Operation // see Abridged
+	abridgements []func()
 }
 
 // Add notes a violation. The first of the operations is the one at fault; others may be nil.
 func (e *Evident) Add(name anomaly.Name, elements []int64, text func(sentence.Teller) string, operations ...*history.Operation) {
 	defer clear(e.recorded)
+	abridgements := e.abridgements
+	e.abridgements = nil
 	if e.shown == nil {
 		e.shown = map[anomaly.Name]int{}
 	}
 	if e.shown[name]++; e.shown[name] > PerKey {
 		return
+	}
+	for _, abridge := range abridgements {
+		abridge()
 	}
 	told := xslices.DistinctPointers(operations[:min(len(operations), MaxWitness)]...)
 	c := Candidate{Anomaly: name, Key: e.Key, Told: told, Elements: elements, Text: text, During: sentence.SpanOf(told...)}

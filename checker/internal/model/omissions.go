@@ -36,15 +36,16 @@ func (c *Candidate) WitnessTold(recorded map[*history.Operation]*history.Operati
 	}
 }
 
-// Abridged returns a copy of an operation with a part of its output, to pass to the next Add.
-func (e *Evident) Abridged(o *history.Operation, output history.Value) *history.Operation {
-	part := *o
-	part.Output = output
+// Abridged returns a copy of an operation with a part of its output, to pass to the next Add. That computes the part only for
+// the few violations that it keeps, because an output may be as long as the history.
+func (e *Evident) Abridged(o *history.Operation, part func(whole history.Value) history.Value) *history.Operation {
+	shown := *o
 	if e.recorded == nil {
 		e.recorded = map[*history.Operation]*history.Operation{}
 	}
-	e.recorded[&part] = o
-	return &part
+	e.recorded[&shown] = o
+	e.abridgements = append(e.abridgements, func() { shown.Output = part(o.Output) })
+	return &shown
 }
 
 func gapsOf(kind history.Kind, whole, part history.Value) []anomaly.Omission {

@@ -164,6 +164,7 @@ type finding struct {
 // findings tells of the verdicts on some keys. If the objects come from a rewrite of the run,
 // their operations are converted back.
 func findings(run *history.Run, objects []*object, verdicts []verdict, from *rewrite) []finding {
+	var failures sentence.Failures
 	all := make([]finding, len(objects))
 	sides := statistics.SidesOf(run)
 	for i, v := range verdicts {
@@ -183,7 +184,7 @@ func findings(run *history.Run, objects []*object, verdicts []verdict, from *rew
 			if from != nil {
 				c = from.withInitial(from.restore(c), f.key)
 			}
-			f.violations = append(f.violations, c.candidate(f.key).Violation(run))
+			f.violations = append(f.violations, c.candidate(f.key).Violation(run, &failures))
 		}
 		f.counts, f.found = nil, nil
 		all[i] = f

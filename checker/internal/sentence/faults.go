@@ -56,7 +56,7 @@ func Faults(run *history.Run, during Span, nodes ...string) string {
 	if run.History.Untimed {
 		timed, past = false, 0
 	}
-	faults := FaultsUntil(run.Events, during.To)
+	faults := FaultsUntil(withoutOldFaults(run.Events, min(during.From, during.To)-past), during.To)
 	if len(nodes) == 0 {
 		slices.SortStableFunc(faults, func(a, b incident.Incident) int { return cmp.Compare(a.Begin, b.Begin) })
 	}

@@ -20,6 +20,7 @@ type Teller struct {
 	Key string
 	// Elements are those that matter of a set, or a log.
 	Elements []int64
+	Failures *Failures // may be nil
 }
 
 // long is how long an operation may take and be told with one time.
@@ -234,9 +235,8 @@ func (t Teller) Nowhere(o, late *history.Operation) string {
 	default:
 		observed = o.Output.At(0)
 	}
-	for i := range t.Run.History.Operations {
-		w := &t.Run.History.Operations[i]
-		if w.Key != o.Key || w.Outcome != history.Fail || w.Invoke > o.Complete || !t.meaning(w.Kind).Updates || w.Input.Len() == 0 || w.Input.At(w.Input.Len()-1) != observed {
+	for _, w := range cmp.Or(t.Failures, new(Failures)).of(t.Run, o.Key) {
+		if w.Invoke > o.Complete || !t.meaning(w.Kind).Updates || w.Input.Len() == 0 || w.Input.At(w.Input.Len()-1) != observed {
 			continue
 		}
 		failed := "had failed"

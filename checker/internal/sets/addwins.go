@@ -65,7 +65,7 @@ func (e *life) breaksAddWins(found *model.Evident, proof []*history.Operation, c
 	elements := []int64{e.number}
 	told := xslices.Map(xslices.DistinctPointers(append(proof, e.reads[len(e.reads)-1])...), func(o *history.Operation) *history.Operation {
 		if isRead(o) {
-			return found.Abridged(o, only(o.Output, elements))
+			return found.Abridged(o, func(whole history.Value) history.Value { return only(whole, elements) })
 		}
 		return o
 	})

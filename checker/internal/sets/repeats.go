@@ -90,12 +90,13 @@ func addDuplicate(run *history.Run, answer *model.Answer, read *history.Operatio
 		return fmt.Sprintf("%s, and the result has that element %d times", t.Dated(read), len(copies))
 	}
 	found := model.Evident{Key: read.Key}
-	found.Add(anomaly.DuplicateElements, []int64{element}, text, found.Abridged(read, history.Ints(copies...)))
+	shown := found.Abridged(read, func(history.Value) history.Value { return history.Ints(copies...) })
+	found.Add(anomaly.DuplicateElements, []int64{element}, text, shown)
 	if !slices.ContainsFunc(answer.Violations, func(v anomaly.Violation) bool { return v.Key == read.Key }) {
 		answer.KeysInvalid++
 	}
 	answer.First = min(answer.First, read.Complete)
-	v := found.Confirmed().Candidates[0].Violation(run)
+	v := found.Confirmed().Candidates[0].Violation(run, nil)
 	if claim := policy.Of(run.Manifest.Claim); !claim.Forbids(v.Anomaly) && !claim.Allows(v.Anomaly) {
 		v.Sentence += " " + policy.Allow(v.Anomaly).Advice(run.Manifest)
 	}

@@ -183,13 +183,15 @@ type situation struct{ over, contents string }
 func retell(operations []history.Operation, s scope) []*retold {
 	var all []*retold
 	var keys []string
+	seen := map[string]bool{}
 	last := map[int][]int{}
 	for i := range operations {
 		o := &operations[i]
 		for _, value := range []history.Value{o.Input, o.Output} {
 			c := newCursor(value)
 			for step, more := c.next(); more; step, more = c.next() {
-				if !slices.Contains(keys, step.key) {
+				if !seen[step.key] {
+					seen[step.key] = true
 					keys = append(keys, step.key)
 				}
 			}
