@@ -9,6 +9,8 @@ import (
 	"io"
 	"runtime"
 	"sync"
+
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 const (
@@ -25,7 +27,7 @@ type lines struct {
 }
 
 func newLines(r io.Reader) *lines {
-	l := &lines{Scanner: bufio.NewScanner(r)}
+	l := &lines{Scanner: bufio.NewScanner(textfile.LimitBlank(r))}
 	l.Buffer(make([]byte, readSize), lineLimit)
 	l.Split(func(data []byte, atEOF bool) (int, []byte, error) {
 		end := bytes.LastIndexByte(data[:min(len(data), readSize)], '\n') + 1

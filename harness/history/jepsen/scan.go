@@ -144,7 +144,9 @@ func (s *scanner) valueAt(c byte, depth int) error {
 		token, err := s.token(2)
 		s.out = appendText(s.out, literal, token)
 		return err
-	case ')', ']', '}', '\'', '`', '~', '@', '^':
+	case '^':
+		return s.withMetadata(depth)
+	case ')', ']', '}', '\'', '`', '~', '@':
 		return s.fault("unexpected %q", c)
 	}
 	token, err := s.token(1)
@@ -258,18 +260,33 @@ func (s *scanner) dispatch(depth int) error {
 		return s.collection(set, '}', depth)
 	case c == '"':
 		return s.pattern()
-	case !beginsTag(c) && c != '#':
+	case c == '^':
+		s.at++
+		return s.withMetadata(depth)
+	case !beginsTag(c) && c != '#' && c != '\'':
 		return s.fault("unexpected %q after #", c)
 	}
 	token, err := s.token(2)
 	if err != nil {
 		return err
 	}
-	if token[1] == '#' { // ##NaN, ##Inf
+	if token[1] == '#' || token[1] == '\'' { // ##NaN, ##Inf, or a var such as #'ns/name
 		s.out = appendText(s.out, literal, token)
 		return nil
 	}
 	s.out = appendText(s.out, tagged, token[1:])
+	return s.value(depth + 1)
+}
+
+// withMetadata reads a Clojure value that begins with ^ and its metadata, which it discards.
+func (s *scanner) withMetadata(depth int) error {
+	if s.json {
+		return s.fault("unexpected '^'")
+	}
+	s.at++
+	if err := s.skip(depth + 1); err != nil {
+		return err
+	}
 	return s.value(depth + 1)
 }
 

@@ -58,7 +58,8 @@ func decode(r io.Reader) (*decoded, error) {
 			return nil, fmt.Errorf("the file is %s; unpack it first", c.name)
 		}
 	}
-	d.Reader, err = textfile.UTF8(in)
+	text, err := textfile.UTF8(in)
+	d.Reader = textfile.LimitBlank(text)
 	return d, err
 }
 
