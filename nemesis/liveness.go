@@ -274,9 +274,6 @@ type livenessReplay struct {
 	quorum []cluster.Node
 }
 
-// Name implements harness.Nemesis.
-func (livenessReplay) Name() string { return "replay" }
-
 // Play implements harness.Nemesis.
 func (r livenessReplay) Play(ctx context.Context, stage harness.Stage) error {
 	stage.Duration = min(stage.Duration, r.at)
