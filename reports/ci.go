@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/jstemmer/go-junit-report/v2/junit"
 	"github.com/olekukonko/tablewriter"
@@ -22,6 +23,7 @@ import (
 // a failure, and what is undecided an error, as neither is a pass.
 func JUnit(w io.Writer, entries ...Entry) error {
 	suite := junit.Testsuite{Name: "rashomon"}
+	var total time.Duration
 	for _, e := range entries {
 		shown := enter(e)
 		manifest := shown.Run.Manifest
@@ -38,7 +40,9 @@ func JUnit(w io.Writer, entries ...Entry) error {
 			}
 		}
 		suite.AddTestcase(test)
+		total += view.End(shown)
 	}
+	suite.Time = fmt.Sprintf("%.3f", total.Seconds()) // The library writes the attribute even if it is empty.
 	all := junit.Testsuites{}
 	all.AddSuite(suite)
 	return all.WriteXML(w)

@@ -3,6 +3,7 @@ package reports
 import (
 	"bytes"
 	"encoding/xml"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -29,6 +30,9 @@ func TestMachinesAreTold(t *testing.T) {
 	var read junit.Testsuites
 	if err := xml.Unmarshal(text.Bytes(), &read); err != nil {
 		t.Fatalf("%v:\n%s", err, text.Bytes())
+	}
+	if seconds, err := strconv.ParseFloat(read.Suites[0].Time, 64); err != nil || seconds < 20 {
+		t.Errorf("the suite's time is %q", read.Suites[0].Time)
 	}
 	if read.Tests != 4 || read.Failures != 2 || read.Errors != 1 {
 		t.Errorf("%d tests, %d failures, %d errors; want 4, 2, 1", read.Tests, read.Failures, read.Errors)
