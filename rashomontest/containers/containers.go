@@ -21,7 +21,8 @@
 //     runs PreStarts, PostStarts, the wait strategy and PostReadies again, while the trial goes on.
 //
 // Reuse, HostAccessPorts, a restart policy, a terminal, several networks, and the network or PID
-// namespace of the host or another container are refused. System.Restart replaces such a policy.
+// namespace of the host or another container are refused. System.Restart replaces such a policy. A provider
+// is refused unless it leads to the engine that Rashomon uses.
 //
 // # Calls
 //

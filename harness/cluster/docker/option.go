@@ -115,12 +115,19 @@ func (o *option) call(ctx context.Context, run runFunc, place cluster.Place) (te
 func (o *option) start(ctx context.Context, run runFunc, place cluster.Place) (testcontainers.Container, error) {
 	started, err := run(ctx, place, o)
 	switch {
+	case err != nil && o.request != nil && ctx.Err() == nil: // A module finds its engine by itself.
+		return started, errors.Join(o.engine.checkSameEngine(ctx, o.request.ProviderType), err)
 	case err != nil, o.hooked:
 		return started, err
 	case o.request == nil:
 		return nil, errors.New("the function that starts the node did not use the option that it was given")
 	case started != nil:
 		return nil, errOverridden
+	}
+	if namesProvider(o.request) {
+		if err := o.engine.checkSameEngine(ctx, o.request.ProviderType); err != nil {
+			return nil, err
+		}
 	}
 	provider := newProvider(o.engine.api)
 	if o.request.Logger != nil {

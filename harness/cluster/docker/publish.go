@@ -31,20 +31,17 @@ type location struct {
 	desktop  bool         // the engine is Docker Desktop
 	gateway  netip.Addr   // of this process's container; invalid unless that is one of the engine's
 	override string       // the value of hostOverride
-	resolved netip.Addr   // the address of override
+	resolved netip.Addr   // the address of override, or else of a remote engine
 	bridges  []netip.Addr // the engine's own addresses in its networks
 }
 
 // publishing returns the address on which the engine publishes ports, and the host at which this process reaches
-// them. Only a remote engine uses all interfaces.
+// them. That is never all interfaces.
 func (l location) publishing() (bind netip.Addr, host string) {
-	remote := remoteHost(l.daemon)
 	switch {
-	case remote != "":
-		return netip.IPv4Unspecified(), cmp.Or(l.override, remote)
 	case l.resolved.IsUnspecified(), l.overrideIsForwarded():
 		return loopback, l.override
-	case l.override != "":
+	case l.resolved.IsValid():
 		return l.resolved, l.resolved.String()
 	case l.gateway.IsValid() && l.desktop:
 		return loopback, desktopHost
@@ -75,8 +72,13 @@ func (e *engine) choosePublishing(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
 	l := location{daemon: e.api.DaemonHost(), desktop: e.desktop, override: os.Getenv(hostOverride)}
-	switch {
-	case remoteHost(l.daemon) != "":
+	switch remote := remoteHost(l.daemon); {
+	case l.override == "" && remote != "":
+		addresses, failed := net.DefaultResolver.LookupNetIP(ctx, "ip4", remote)
+		if failed != nil {
+			return fmt.Errorf("the engine's host %s has no IPv4 address on which to publish ports; set %s to one: %w", remote, hostOverride, failed)
+		}
+		l.resolved = addresses[0].Unmap()
 	case l.override == "":
 		l.gateway, err = e.ownGateway(ctx)
 	default:

@@ -89,6 +89,7 @@ func hostConfig(change func(*container.HostConfig)) func(*tcRequest) {
 var refusedSettings = map[string]func(*tcRequest){
 	"Reuse":           func(r *tcRequest) { r.Reuse, r.Name = true, "kept" },
 	"HostAccessPorts": func(r *tcRequest) { r.HostAccessPorts = []int{80} },
+	"provider":        func(r *tcRequest) { r.ProviderType = -1 },
 	"SkipReaper":      func(r *tcRequest) { r.SkipReaper = true },
 	"ReaperImage":     func(r *tcRequest) { r.ReaperImage = "other" },
 	"ReaperOptions":   func(r *tcRequest) { r.ReaperOptions = []testcontainers.ContainerOption{nil} },
