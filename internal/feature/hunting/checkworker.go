@@ -17,7 +17,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/world/linked"
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // nodeArgument and a cluster.Place in JSON end the arguments of a test binary that runs as a node.
@@ -48,7 +50,7 @@ func (c *checkCall) asWorker() (result Result, isWorker bool) {
 func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.Trial, error) {
 	base, command := c.trial, c.command(described)
 	if c.looksForRaces(described) {
-		base.World, command = process.World(), c.command(spec.Trial{})
+		base.World, command = linked.World(worldrules.Netns), c.command(spec.Trial{})
 	}
 	trial, err := c.options.Catalog.Apply(ctx, described.Or(spec.Trial{Engine: c.trial.Options.Engine}), base) // not a replayed run's engine
 	trial.Command, trial.Repeat, trial.Progress = command, nil, c.workerProgress()
@@ -60,7 +62,7 @@ func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.
 
 // looksForRaces reports whether a trial is the one in real time with which a simulated hunt ends. It has no seed to save.
 func (c *checkCall) looksForRaces(t spec.Trial) bool {
-	return t.World == process.World().Name() && t.Replay == "" && worker.IsVirtual(c.trial.World)
+	return t.World == worldrules.Netns && linked.World(t.World) != nil && t.Replay == "" && worker.IsVirtual(c.trial.World)
 }
 
 // asTest makes a node that is only a Go function start as this test, which needs no TestMain.

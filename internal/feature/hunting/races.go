@@ -2,6 +2,7 @@ package hunting
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -15,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster/process"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/spec"
@@ -23,6 +24,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/testlog"
 	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/world/linked"
+	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // access matches one side of a data race, and captures its kind, and the innermost function and line outside the runtime.
@@ -30,8 +33,13 @@ const access = `(?i:previous )?(.+) at 0x.*\n(?:  (?:runtime\.|internal/|sync/).
 
 var raceReport = regexp.MustCompile(`WARNING: DATA RACE\n` + access + access)
 
-// checkRaces runs the nodes as real processes with the race detector.
+// checkRaces runs the nodes as real processes with the race detector. The user has asked for a simulation, so they get
+// a network of their own.
 func (s *search) checkRaces(ctx context.Context, totals *tally) error {
+	if err := lacksNetns(ctx); err != nil {
+		totals.skipped = append(totals.skipped, "data races, which need the netns world: "+oneline.Error(err))
+		return nil
+	}
 	defer live.To(s.options.Progress).Time("looking for data races with real processes", "%.0f s so far …")()
 	goflags, _ := exec.CommandContext(ctx, "go", "env", "GOFLAGS").Output() // the build reports a broken toolchain
 	binary, err := s.raceWorker(ctx)
@@ -40,7 +48,7 @@ func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 	}
 	binary.Env = append(binary.Env, "GOFLAGS=-race "+strings.TrimSpace(string(goflags)))
 	faults := s.extraFaults(totals, faulttext.Fault{Family: family.Pause.Name}, faulttext.Fault{Family: family.Kill.Name})
-	run, release := s.runExtra(ctx, binary, spec.Trial{World: process.World().Name(), Nemesis: faults, Interval: time.Second, Duration: 4 * time.Second}, nil)
+	run, release := s.runExtra(ctx, binary, spec.Trial{World: worldrules.Netns, Nemesis: faults, Interval: time.Second, Duration: 4 * time.Second}, nil)
 	defer release() // It removes a temporary directory.
 	command := "GOFLAGS=-race " + run.Manifest.Command
 	for _, node := range run.Manifest.Nodes {
@@ -67,6 +75,14 @@ func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 		totals.skipped = append(totals.skipped, "data races: "+oneline.Error(run.Err))
 	}
 	return nil
+}
+
+func lacksNetns(ctx context.Context) error {
+	world := linked.World(worldrules.Netns)
+	if world == nil {
+		return errors.New("this program does not import harness/cluster/netns")
+	}
+	return world.Supports(ctx, cluster.KillFault)
 }
 
 func ignoresRaces(target harness.Target) bool {
