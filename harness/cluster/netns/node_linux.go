@@ -106,7 +106,7 @@ func (n *node) command(program cluster.Program) (host.Command, error) {
 	if n.injects(cluster.ClockFault) {
 		args = append(role(0, "gate").Args, args...)
 	}
-	env := slices.Concat(runenv.ForChildren(), program.Env, []string{"PWD=" + n.place.Data, clusterVariable + "=" + filepath.Dir(n.place.Data)})
+	env := slices.Concat(runenv.ForNodes(), program.Env, []string{"PWD=" + n.place.Data, clusterVariable + "=" + filepath.Dir(n.place.Data)})
 	command := host.Command{
 		Path: args[0], Args: args, Dir: n.place.Data,
 		Env:        (&exec.Cmd{Env: env}).Environ(), // keeps the last value of each variable

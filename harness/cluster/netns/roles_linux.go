@@ -50,5 +50,5 @@ func argument(args []string) string {
 
 // role returns the command that runs this binary in a role.
 func role(namespaces uintptr, args ...string) host.Command {
-	return host.Command{Path: self, Args: append([]string{self, marker}, args...), Env: runenv.ForChildren(), Dir: "/", Namespaces: namespaces}
+	return host.Command{Path: self, Args: append([]string{self, marker}, args...), Env: runenv.ForNodes(), Dir: "/", Namespaces: namespaces}
 }

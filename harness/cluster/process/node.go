@@ -103,7 +103,7 @@ func (n *node) command(program cluster.Program) (*exec.Cmd, error) {
 	}
 	cmd := exec.Command(executable, program.Args...)
 	cmd.Dir = n.place.Data
-	cmd.Env = slices.Concat(runenv.ForChildren(), program.Env, []string{clusterVariable + "=" + filepath.Dir(n.place.Data)})
+	cmd.Env = slices.Concat(runenv.ForNodes(), program.Env, []string{clusterVariable + "=" + filepath.Dir(n.place.Data)})
 	return cmd, nil
 }
 

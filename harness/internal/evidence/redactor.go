@@ -29,10 +29,7 @@ type Redactor struct {
 func (r *Redactor) AddProgram(program cluster.Program) {
 	r.Secrets.LearnCommand(program.Args)
 	r.Secrets.LearnCommand(program.Init.Args)
-	for _, setting := range program.Env {
-		name, value, _ := strings.Cut(setting, "=")
-		r.Secrets.LearnSetting(name, value)
-	}
+	r.Secrets.LearnEnvironment(program.Env)
 	for _, files := range []map[string][]byte{program.Files, program.Init.Files} {
 		for _, content := range files {
 			r.Secrets.Learn(string(content))

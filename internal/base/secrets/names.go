@@ -6,10 +6,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 const (
-	secretName = `(?:password|passwd|secret|token|api[-_ ]?key|(?:access|auth)[-_]?key|x-auth|cookie|authorization|requirepass|masterauth)[\w-]*`
+	secretKey  = `(?:api ?|access|auth|encrypt(?:ion)?|private|signing|master|licen[cs]e)[-_]?key`
+	secretWord = `pass(?:word|wd|phrase)|secret|token|credential|x-auth|cookie|authorization|requirepass|masterauth|` + secretKey
+	// shortName must end a name, because it also begins ordinary words.
+	shortName  = `(?:[-_.](?:pass|pwd|psk)|(?-i:\b(?:pass|psk|encrypt)))`
+	secretName = `(?:(?:` + secretWord + `)[\w-]*|` + shortName + `)`
 	schemeName = `(?:basic|bearer|token|digest) +`
 	// quotedSecret is a string in quotes, perhaps within another one. It may have been cut off.
 	quotedSecret = `"(?:[^"\\]|\\.)*"?|\\"(?:[^\\]|\\[^"])*(?:\\")?|'[^']*'?`
@@ -19,7 +24,10 @@ const (
 
 // secretHints are lower-case texts, of which every match of patterns contains one. Looking for them
 // spares most operations the regular expressions.
-var secretHints = []string{"pass", "secret", "token", "apikey", "api-key", "api_key", "api key", "auth", "@", "access", "cookie", "sig", "pwd", "jwt", "curl"}
+var secretHints = []string{
+	"pass", "secret", "token", "apikey", "api-key", "api_key", "api key", "auth", "@", "access", "cookie", "sig", "pwd", "jwt", "curl",
+	"credential", "crypt", "private", "master", "licen", "psk",
+}
 
 var (
 	userinfo  = regexp.MustCompile(`(://)[^\s/?#"]+(@)`)
@@ -36,19 +44,22 @@ var (
 	flagValue   = regexp.MustCompile(`(?i)((?:(?:^|\s)--?[\w.-]*` + secretName + `|requirepass|masterauth) +)(?:` + quotedSecret + `|[^\s=-]\S*)`)
 )
 
-// patterns match a credential. The first group precedes it, and the second, if any, follows it.
-var patterns = []*regexp.Regexp{
-	userinfo, mysqlAddress, parameter, userFlag,
-	regexp.MustCompile(`(?i)^((?:hello \d+ )?auth ).*?( => |$)`),                     // a Redis step
-	regexp.MustCompile(`(\bAUTH2? )[^\s=]\S*(?: [^\s=]\S*)?`),                        // AUTH within a command
-	regexp.MustCompile(`(?i)(` + secretName + `\\?"\s*:\s*)(?:\[[^\]]*\]?|[-\d.]+)`), // a JSON list or number
-	quotedValue, plainValue,
-	regexp.MustCompile(`(?i)(` + secretName + ` +)'[^']*'?`), // SQL
-	flagValue,
-}
+// patterns match a credential. The first group precedes it, and the second, if any, follows it. Most trials need
+// none of them.
+var patterns = sync.OnceValue(func() []*regexp.Regexp {
+	return []*regexp.Regexp{
+		userinfo, mysqlAddress, parameter, userFlag,
+		regexp.MustCompile(`(?i)^((?:hello \d+ )?auth ).*?( => |$)`),                     // a Redis step
+		regexp.MustCompile(`(\bAUTH2? )[^\s=]\S*(?: [^\s=]\S*)?`),                        // AUTH within a command
+		regexp.MustCompile(`(?i)(` + secretName + `\\?"\s*:\s*)(?:\[[^\]]*\]?|[-\d.]+)`), // a JSON list or number
+		quotedValue, plainValue,
+		regexp.MustCompile(`(?i)(` + secretName + ` +)'[^']*'?`), // SQL
+		flagValue,
+	}
+})
 
 // MaskNamed replaces what looks like a credential, by its name or its position, with asterisks.
-func MaskNamed(text string) string { return mask(text, patterns...) }
+func MaskNamed(text string) string { return mask(text, patterns()...) }
 
 func mask(text string, patterns ...*regexp.Regexp) string {
 	if !hasHint(text) {

@@ -44,7 +44,7 @@ func (s *Set) Learn(text string) {
 	if !hasHint(text) {
 		return
 	}
-	for _, pattern := range patterns {
+	for _, pattern := range patterns() {
 		for _, match := range pattern.FindAllStringSubmatch(text, maxTexts) {
 			before, after := match[1], strings.Join(match[2:], "")
 			value := match[0][len(before) : len(match[0])-len(after)]
@@ -69,7 +69,7 @@ func (s *Set) LearnCommand(words []string) {
 
 // LearnSetting is Learn for a header, an option or an environment variable, whose whole value may be a secret.
 func (s *Set) LearnSetting(name, value string) {
-	if hasHint(name) && endsWithName.MatchString(name) {
+	if IsName(name) {
 		s.add(name+"=", value, "")
 	}
 	s.Learn(value)

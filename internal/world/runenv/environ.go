@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/base/secrets"
 )
 
 // SeedSetting is the GODEBUG setting that makes the patched Go runtime deterministic.
@@ -27,6 +29,18 @@ func ForChildren() []string {
 	}
 	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		return slices.Contains(Deterministic, variable) || strings.HasPrefix(variable, "GODEBUG=")
+	})
+}
+
+// ForNodes returns ForChildren without the variables whose names look secret, such as a CI job's token. Nodes and drivers
+// print what they like, and their logs are often uploaded.
+func ForNodes() []string { return WithoutSecrets(ForChildren()) }
+
+// WithoutSecrets deletes the variables whose names look secret.
+func WithoutSecrets(variables []string) []string {
+	return slices.DeleteFunc(variables, func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return secrets.IsName(name)
 	})
 }
 

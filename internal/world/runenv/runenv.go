@@ -17,11 +17,12 @@ const RequestsLog = "client-requests.log"
 // An Env describes one cluster of a run to a target that was read from a file. A harness.Target
 // outlives its clusters, but client programs and their logs belong to one. Its methods may be called concurrently.
 type Env struct {
-	Settings map[string]string // the trial's settings
-	Logs     string            // the directory of the run's logs
-	Secrets  *secrets.Set      // to which the target adds those of its clients
-	Jobs     bool              // whether the claim makes an add the submission of a job, whose effect may come later
-	Waiting  func(error)       // receives the errors of Retrying; may be nil
+	Settings  map[string]string // the trial's settings
+	Logs      string            // the directory of the run's logs
+	Secrets   *secrets.Set      // to which the target adds those of its clients
+	Jobs      bool              // whether the claim makes an add the submission of a job, whose effect may come later
+	KeyPrefix string            // of all keys in a cluster that is not the trial's own; otherwise empty
+	Waiting   func(error)       // receives the errors of Retrying; may be nil
 
 	mu     sync.Mutex
 	kept   map[any]io.Closer
@@ -34,6 +35,14 @@ func Of(c cluster.Cluster) *Env {
 		return owner.RunEnv()
 	}
 	return nil
+}
+
+// Key returns the name that a key of Rashomon's own has in a cluster. Workloads' keys get the same prefix from the harness.
+func Key(c cluster.Cluster, key string) string {
+	if env := Of(c); env != nil {
+		return env.KeyPrefix + key
+	}
+	return key
 }
 
 // Retrying reports the error of an attempt that a target repeats by itself while the cluster starts.
