@@ -36,28 +36,30 @@ func Corrupt(reply string) error { return harness.Corrupt(reply) }
 const readyKey = "ready"
 
 // ask makes a request that changes nothing, if the client has one. An open port would prove less.
-func ask(ctx context.Context, client Client) (err error) {
+func ask(ctx context.Context, client Client, key string) (err error) {
 	switch c := client.(type) {
 	case interface {
 		Read(context.Context, string) (int64, bool, error)
 	}:
-		_, _, err = c.Read(ctx, readyKey)
+		_, _, err = c.Read(ctx, key)
 	case workloads.SetClient:
 		_, err = c.Elements(ctx)
 	case workloads.CounterClient:
 		_, err = c.Value(ctx)
 	case workloads.QueueClient:
-		_, _, err = c.Dequeue(ctx, readyKey)
+		_, _, err = c.Dequeue(ctx, key)
 	case workloads.LogClient:
 		_, err = c.Entries(ctx, 0, 1)
 	case workloads.IDClient:
-		_, err = c.Generate(ctx)
+		if isOwnCluster := key == readyKey; isOwnCluster { // Elsewhere it would use up one of the user's IDs.
+			_, err = c.Generate(ctx)
+		}
 	case workloads.LockClient:
-		_, err = c.Release(ctx, readyKey)
+		_, err = c.Release(ctx, key)
 	case interface {
 		GetKey(context.Context, string) (kv.Result, error)
 	}:
-		_, err = c.GetKey(ctx, readyKey)
+		_, err = c.GetKey(ctx, key)
 	}
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // describeReadiness uses a request of the client, if there is one. The model may be nil.
@@ -18,7 +19,7 @@ func (s System) describeReadiness(model *typedmodel.Workload) description.Readin
 	return description.Readiness{
 		MustStayOpen: model != nil && !model.CanProbe(),
 		Request: func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
-			if err := s.request(ctx, c.Address(node), model); err != nil {
+			if err := s.request(ctx, c.Address(node), runenv.Key(c, readyKey), model); err != nil {
 				return fmt.Errorf("%s: %w", node, err)
 			}
 			return nil
@@ -26,7 +27,7 @@ func (s System) describeReadiness(model *typedmodel.Workload) description.Readin
 	}
 }
 
-func (s System) request(ctx context.Context, address string, model *typedmodel.Workload) error {
+func (s System) request(ctx context.Context, address, key string, model *typedmodel.Workload) error {
 	client, err := s.Dial(ctx, address)
 	if err != nil {
 		return err
@@ -34,7 +35,7 @@ func (s System) request(ctx context.Context, address string, model *typedmodel.W
 		return errors.New("System.Dial returned neither a client nor an error")
 	}
 	if model != nil {
-		return errors.Join(model.Probe(ctx, client), client.Close())
+		return errors.Join(model.Probe(ctx, client, key), client.Close())
 	}
-	return errors.Join(ask(ctx, client), client.Close())
+	return errors.Join(ask(ctx, client, key), client.Close())
 }

@@ -61,7 +61,9 @@ var (
 
 // open is the Target's Open. It does not connect.
 func (o Options) open(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
-	member, err := dial(c.Address(node))
+	config := configuration(c.Address(node))
+	config.DialOptions = append(config.DialOptions, grpc.WithChainUnaryInterceptor(failUnsent))
+	member, err := clientv3.New(config)
 	if err != nil {
 		return nil, err
 	}
@@ -396,9 +398,9 @@ func outcome(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, rpctypes.ErrNoLeader), // asked for by leading, before anything else
-		errors.Is(err, rpctypes.ErrTooManyRequests),
+		errors.Is(err, rpctypes.ErrTooManyRequests), // before the proposal, as is the next; see etcdserver/v3_server.go
 		errors.Is(err, rpctypes.ErrRequestTooLarge),
-		strings.Contains(err.Error(), "Error while dialing"): // gRPC's words for a connection that there never was
+		errors.As(err, new(unsentError)):
 		return harness.Definite(err)
 	}
 	return err

@@ -46,6 +46,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 	"github.com/rashomon-io/rashomon/targets/images"
 	"github.com/rashomon-io/rashomon/targets/internal/published"
 	"github.com/rashomon-io/rashomon/targets/options"
@@ -261,7 +262,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 			if err != nil {
 				return err
 			}
-			_, err = member.Get(ctx, "ready")
+			_, err = member.Get(ctx, runenv.Key(c, "ready"))
 			if err := errors.Join(err, member.Close()); err != nil {
 				return fmt.Errorf("read through %s: %w", node, err)
 			}

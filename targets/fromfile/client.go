@@ -214,9 +214,9 @@ func (c *client) drop() {
 	c.program, c.opened = nil, false
 }
 
-// reaches returns nil if the client can be opened at the seat, and carries out one operation of
-// this kind there, if that is one.
-func (c *client) reaches(ctx context.Context, seat request, kind history.Kind, timeout time.Duration) (err error) {
+// reaches returns nil if the client can be opened at the seat, and carries out the operation there,
+// if that has a kind.
+func (c *client) reaches(ctx context.Context, seat request, o history.Operation, timeout time.Duration) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	defer func() {
@@ -230,11 +230,11 @@ func (c *client) reaches(ctx context.Context, seat request, kind history.Kind, t
 	c.moveTo(seat)
 	err = c.open(ctx)
 	c.mu.Unlock()
-	if err != nil || kind == "" {
+	if err != nil || o.Kind == "" {
 		return err
 	}
-	if _, err = c.Invoke(ctx, readiness(kind)); err != nil {
-		return fmt.Errorf("the %s that ready asks for failed: %w", kind, err)
+	if _, err = c.Invoke(ctx, o); err != nil {
+		return fmt.Errorf("the %s that ready asks for failed: %w", o.Kind, err)
 	}
 	return nil
 }

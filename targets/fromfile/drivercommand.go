@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -15,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/world/commands"
 	nodelogs "github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // driverFields are what the templates of a driver's command are filled in from.
@@ -84,7 +86,7 @@ func (s *system) runAsDriver(ctx context.Context, call drivers.Call, command com
 		assertions := nodelogs.Rotator{File: nodelogs.NewAntithesisFile(call.Logs, call.Number)}
 		defer assertions.Close()
 		cmd := commandIn(call.Dir, command.Args, call.Output, call.Output)
-		cmd.Env = append(append(cmd.Environ(), command.Env...), assertions.Start())
+		cmd.Env = slices.Concat(runenv.WithoutSecrets(cmd.Environ()), command.Env, []string{assertions.Start()})
 		kill, wait, err = launch(cmd, network.namespace)
 	}
 	if err != nil {

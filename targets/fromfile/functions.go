@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/big"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"text/template"
@@ -22,6 +23,7 @@ var functions = template.FuncMap{
 		return string(plain), err
 	},
 	"find": find,
+	"env":  variable,
 	"raw":  asText, // An HTTP step does not escape its result.
 
 	// The value comes last, so that these work in pipelines.
@@ -58,6 +60,15 @@ var functions = template.FuncMap{
 		}
 		return strings.Join(all, between), nil
 	},
+}
+
+// variable returns a variable of Rashomon's own environment.
+func variable(name string) (string, error) {
+	value, isSet := os.LookupEnv(name)
+	if !isSet {
+		return "", fmt.Errorf("the environment variable %.100q is not set", name)
+	}
+	return value, nil
 }
 
 // asText returns a value as a template prints it, or "" if it is missing.

@@ -10,10 +10,8 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptrace"
 	"regexp"
 	"strings"
-	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness"
 )
@@ -65,14 +63,9 @@ func (a *asker) askHTTP(ctx context.Context, address string, s *step, r *reply) 
 
 // sendHTTP sends one request with the step's headers.
 func (a *asker) sendHTTP(ctx context.Context, s *step, q question, method, url, body string) (*http.Response, error) {
-	var sent atomic.Bool // once at least: what has an Idempotency-Key is repeated over a connection that breaks
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
 	request, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
 	if err != nil {
 		return nil, harness.Definite(err)
-	}
-	if method == http.MethodGet { // which net/http would repeat, if it could read the body again
-		request.Body, request.GetBody = io.NopCloser(strings.NewReader(body)), nil
 	}
 	for name, value := range s.Headers {
 		said, err := value.fill(q)
@@ -84,11 +77,28 @@ func (a *asker) sendHTTP(ctx context.Context, s *step, q question, method, url, 
 			request.Host = said
 		}
 	}
+	sendOnce(request)
 	response, err := a.http.Do(request)
-	if dialled, ok := errors.AsType[*net.OpError](err); ok && dialled.Op == "dial" && !sent.Load() {
+	if dialled, ok := errors.AsType[*net.OpError](err); ok && dialled.Op == "dial" {
 		return nil, harness.Definite(err)
 	}
 	return response, err
+}
+
+// sendOnce keeps net/http from repeating a request after its connection has broken. The first attempt may have been applied,
+// so the reply to the second would not describe the operation. See isReplayable in its request.go.
+func sendOnce(request *http.Request) {
+	switch request.Method {
+	case http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace: // They are repeated if the body can be read again.
+		request.Body = io.NopCloser(request.Body)
+		request.GetBody = nil
+	}
+	for _, name := range []string{"Idempotency-Key", "X-Idempotency-Key"} { // Only this spelling counts, although a server takes any.
+		if values, found := request.Header[name]; found {
+			delete(request.Header, name)
+			request.Header[strings.ToLower(name)] = values
+		}
+	}
 }
 
 // readBody stores the response in r.

@@ -56,7 +56,7 @@ func (s *step) answerTo(received *reply) (said, hint string, err error) {
 		}
 		hint = acceptedHint
 	}
-	readsMissingKey := r.Key == readyKey && slices.Contains(mayFindNothing, r.operation())
+	readsMissingKey := strings.HasSuffix(r.Key, readyKey) && slices.Contains(mayFindNothing, r.operation())
 	if readsMissingKey && (r.Status == http.StatusBadRequest || r.Status == http.StatusInternalServerError) {
 		hint = fmt.Sprintf(missingKeyHint, r.Status)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // Some servers report a missing key with an error status other than 404. This file learns that reply from a healthy
@@ -156,6 +157,9 @@ func (d *direct) newLookup(read *step, at question) (lookup, bool) {
 	return lookup{}, false
 }
 
+// own returns the name of one of this file's keys in the cluster.
+func (l lookup) own(key string) string { return runenv.Key(l.client.cluster, key) }
+
 // question returns the question of an operation on another key.
 func (l lookup) question(op history.Kind, key string) question {
 	q := l.at
@@ -178,7 +182,7 @@ func (l lookup) get(ctx context.Context, key string) (r *reply, found bool) {
 // writeMarkers reports whether the node has acknowledged a write of each marker.
 func (l lookup) writeMarkers(ctx context.Context) bool {
 	for _, key := range markerKeys {
-		if _, err := l.client.ask(ctx, l.create, l.question(l.createOp, key)); err != nil {
+		if _, err := l.client.ask(ctx, l.create, l.question(l.createOp, l.own(key))); err != nil {
 			return false
 		}
 	}
@@ -188,7 +192,7 @@ func (l lookup) writeMarkers(ctx context.Context) bool {
 // readsMarkers reports whether the node returns all markers.
 func (l lookup) readsMarkers(ctx context.Context) bool {
 	for _, key := range markerKeys {
-		if _, found := l.get(ctx, key); !found {
+		if _, found := l.get(ctx, l.own(key)); !found {
 			return false
 		}
 	}
@@ -206,7 +210,7 @@ func (l lookup) observe(ctx context.Context) *replyPattern {
 		if !l.readsMarkers(ctx) {
 			return nil
 		}
-		replies[i], _ = l.get(ctx, key)
+		replies[i], _ = l.get(ctx, l.own(key))
 		if replies[i].answered || replies[i].Status == http.StatusNotFound || !mayMeanMissing(replies[i].Status) {
 			return nil
 		}
@@ -223,7 +227,7 @@ func (l lookup) observe(ctx context.Context) *replyPattern {
 func (l lookup) confirm(ctx context.Context, missing *replyPattern) bool {
 	doubted := &l.client.session.missing.doubted
 	for i := 0; i < usualRepeats || i < carefulRepeats && doubted.Load(); i++ {
-		marker, found := l.get(ctx, markerKeys[i%len(markerKeys)])
+		marker, found := l.get(ctx, l.own(markerKeys[i%len(markerKeys)]))
 		if missing.matches(marker) {
 			doubted.Store(true)
 			l.writeMarkers(ctx) // The node may have lost them with its other data, which the next read can then show.

@@ -8,7 +8,6 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 	"text/template"
 
 	"github.com/goccy/go-yaml"
@@ -147,6 +146,7 @@ func (f *file) dataDirs(r role, at cluster.Place, options map[string]string) ([]
 // A text is a template over a place.
 type text struct {
 	template *template.Template
+	budget   *budget
 	source   string
 	at       *token.Token
 }
@@ -161,11 +161,15 @@ func (t *text) UnmarshalYAML(node ast.Node) error {
 }
 
 func newText(source string) (text, error) {
-	parsed, err := template.New("text").Option("missingkey=error").Funcs(functions).Parse(source)
-	return text{template: parsed, source: source}, explainTemplate(err, nil)
+	spending := new(budget)
+	parsed, err := template.New("text").Option("missingkey=error").Funcs(spending.functionsFor(source)).Parse(source)
+	if err == nil {
+		meter(parsed)
+	}
+	return text{template: parsed, budget: spending, source: source}, explainTemplate(err, nil)
 }
 
-// fixed is a text that stands in no file.
+// fixed is a text that stands in no file, and so needs no budget.
 func fixed(source string) text {
 	return text{template: template.Must(template.New("text").Funcs(functions).Parse(source))}
 }
@@ -177,11 +181,11 @@ func (t text) fill(from any) (string, error) {
 	if t.isEmpty() {
 		return "", nil
 	}
-	var filled strings.Builder
-	if err := t.template.Execute(&filled, from); err != nil {
+	filled, err := t.budget.execute(t.template, from)
+	if err != nil {
 		return "", t.wrong(explainTemplate(err, from))
 	}
-	return filled.String(), nil
+	return filled, nil
 }
 
 // wrong is the error of a text, which says where that stands.

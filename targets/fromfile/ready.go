@@ -45,7 +45,7 @@ func (s *system) readyRequest() func(context.Context, cluster.Cluster, cluster.N
 	return func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
 		client := s.direct(c, node)
 		defer client.Close()
-		if _, err := client.Invoke(ctx, readiness(kind)); err != nil {
+		if _, err := client.Invoke(ctx, readiness(c, kind)); err != nil {
 			return fmt.Errorf("client: %s: %s: %w", kind, node, err)
 		}
 		return nil
@@ -109,7 +109,7 @@ func (f *file) prepare(ctx context.Context, c cluster.Cluster, clients *programs
 		}
 	}
 	try := func(node cluster.Node, timeout time.Duration) error {
-		if err := asker.reaches(ctx, f.seat(c, node), f.Ready.word, timeout); err != nil {
+		if err := asker.reaches(ctx, f.seat(c, node), readiness(c, f.Ready.word), timeout); err != nil {
 			return fmt.Errorf("client: %s: %w", node, err)
 		}
 		return nil
@@ -149,8 +149,8 @@ func (f *file) mayBeRestarting(ctx context.Context, c cluster.Cluster) bool {
 const readyKey = "ready"
 
 // readiness is an operation that each node must carry out before a trial begins.
-func readiness(kind history.Kind) history.Operation {
-	o := history.Operation{Kind: kind, Key: readyKey}
+func readiness(c cluster.Cluster, kind history.Kind) history.Operation {
+	o := history.Operation{Kind: kind, Key: runenv.Key(c, readyKey)}
 	if kind == history.Write {
 		o.Input = history.Ints(0)
 	} else if kind == kv.Get {

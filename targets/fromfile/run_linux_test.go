@@ -174,7 +174,9 @@ func TestStepsReportTheServingNode(t *testing.T) {
 func TestOpenThatIsNotAnswered(t *testing.T) {
 	c := (&programs{command: []string{"/bin/sh", "-c", "echo connecting >&2; exec sleep 60"}}).open(request{Op: opening})
 	defer c.Close()
-	open := func() error { return c.reaches(t.Context(), request{Op: opening}, "", 10*time.Millisecond) }
+	open := func() error {
+		return c.reaches(t.Context(), request{Op: opening}, history.Operation{}, 10*time.Millisecond)
+	}
 	for open() != nil && c.program != nil && c.program.stderr.written() == 0 { // until the program has started
 	}
 	wantText(t, fmt.Sprint(open()), "did not answer open", "its standard error ends with: connecting")

@@ -6,7 +6,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	syntax "text/template/parse"
 
@@ -20,7 +19,7 @@ import (
 // A database is what nodes serve that speak SQL.
 type database struct {
 	URL       text   `json:"url" jsonschema:"connection URL of a node's database, such as postgres://me@{{.Address}}/test or mysql://root@{{.Address}}/test"`
-	Isolation text   `json:"isolation,omitempty" jsonschema:"transaction isolation level, such as serializable (default: the database's default)"`
+	Isolation text   `json:"isolation,omitempty" jsonschema:"transaction isolation level, such as serializable, or none for a database or tables without transactions (default: the database's default)"`
 	Prepare   []text `json:"prepare,omitempty" jsonschema:"SQL statements to run once, before the workload starts"`
 }
 
@@ -40,10 +39,13 @@ func (d *database) validate(example question) error {
 
 var levels = []sql.IsolationLevel{sql.LevelReadUncommitted, sql.LevelReadCommitted, sql.LevelRepeatableRead, sql.LevelSerializable}
 
+// noIsolation declares that each statement takes effect at once.
+const noIsolation = "none"
+
 // level is that of clients' transactions.
 func (d *database) level(q question) (sql.IsolationLevel, error) {
 	said, err := d.Isolation.fill(q)
-	if said == "" || err != nil {
+	if said == "" || strings.EqualFold(said, noIsolation) || err != nil {
 		return sql.LevelDefault, err
 	}
 	for _, level := range levels {
@@ -51,7 +53,7 @@ func (d *database) level(q question) (sql.IsolationLevel, error) {
 			return level, nil
 		}
 	}
-	return 0, d.Isolation.wrong(fmt.Errorf("unknown isolation level %q (want read uncommitted, read committed, repeatable read or serializable)", said))
+	return 0, d.Isolation.wrong(fmt.Errorf("unknown isolation level %q (want read uncommitted, read committed, repeatable read, serializable or none)", said))
 }
 
 // statements are one or a list.
@@ -77,6 +79,7 @@ func (s *statements) UnmarshalYAML(node ast.Node) error {
 			eachOutput(t.Root, bind)
 		}
 	}
+	isUndone("SELECT 1") // which compiles its expressions before a simulation begins
 	return nil
 }
 
@@ -142,6 +145,9 @@ func (a *asker) transactions(d *database, q question) (*sqltxn.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	if said, _ := d.Isolation.fill(q); strings.EqualFold(said, noIsolation) { // level has reported the error.
+		c.dialect.Begin = nil
+	}
 	return sqltxn.New(c.DB, level, c.dialect), nil
 }
 
@@ -196,10 +202,6 @@ func (a *asker) askSQL(ctx context.Context, s *step, r *reply) (words []string, 
 // errMute is of a statement that has no rows whatever it does, as an UPDATE without RETURNING.
 var errMute = errors.New("cannot trust the answer \"no\" because the last statement never returns rows; add RETURNING or a final SELECT")
 
-// undone are single statements of which nothing is left after ROLLBACK. Others may commit by
-// themselves, such as MySQL's CALL and TRUNCATE.
-var undone = regexp.MustCompile(`(?i)^\s*(SELECT|INSERT|UPDATE|DELETE|REPLACE|MERGE|WITH|VALUES|TABLE)\b[^;]*;?\s*$`)
-
 // carryOut returns all values of the rows that the last statement has, nil if it can have none, and whether
 // anything may outlive a ROLLBACK.
 func (s statements) carryOut(ctx context.Context, by querier, dialect sqltxn.Dialect, q question) (values []any, outlives bool, err error) {
@@ -209,7 +211,7 @@ func (s statements) carryOut(ctx context.Context, by querier, dialect sqltxn.Dia
 		if err != nil {
 			return nil, outlives, err
 		}
-		outlives = outlives || !undone.MatchString(text)
+		outlives = outlives || !isUndone(text)
 		rows, err := by.QueryContext(ctx, text, from.parameters...)
 		if err != nil {
 			return nil, outlives, err

@@ -131,6 +131,10 @@ type reply struct {
 // refusable are the operations that a system may rightly refuse. A reply of Redis or SQL alone does not say that it has.
 var refusable = []history.Kind{history.CompareAndSet, history.CreateIfAbsent, history.Acquire, history.Release, history.Transfer, history.Commit}
 
+// refusingStatuses mean that the server has not carried out the request (RFC 9110, section 15.5; RFC 4918; RFC 6585; RFC 7725;
+// RFC 8470). The others promise nothing: etcd applies some writes that it answers with 429, and 406 may concern only the reply.
+const refusingStatuses = "400 401 403 404 405 407 410 411 413 414 415 416 417 421 422 423 425 426 428 431 451"
+
 // The usual answers.
 const (
 	plainAnswer = `ok {{.Reply}}`
@@ -143,7 +147,8 @@ const (
 		`unknown: HTTP status {{.Status}}` + // Some servers use those for every error.
 		`{{else if and (eq .Status 409 412) (eq .Op "read" "write" "get" "put" "add" "increment" "enqueue" "append" "read-all")}}fail: HTTP status {{.Status}}` + // which have no precondition
 		`{{else if eq .Status 409 412}}no` +
-		`{{else if and (ge .Status 400) (lt .Status 500) (ne .Status 408) (ne .Status 499)}}fail: HTTP status {{.Status}}` +
+		`{{else if eq .Status ` + refusingStatuses + `}}fail: HTTP status {{.Status}}` +
+		`{{else if and (eq .Status 429) (eq .Op "read" "get" "read-all")}}fail: HTTP status {{.Status}}` + // which have no effect
 		`{{else}}unknown: HTTP status {{.Status}}{{end}}`
 )
 

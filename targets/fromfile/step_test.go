@@ -149,15 +149,27 @@ func open(t *testing.T, server *httptest.Server, steps string) workloads.AnyClie
 
 // A request is sent once: what a GET has taken from a queue is gone.
 func TestRequestsAreNotRepeated(t *testing.T) {
+	for _, step := range []string{
+		"http: GET /", "http: OPTIONS /",
+		"http: POST /, headers: {Idempotency-Key: a}", "http: PUT /, body: b, headers: {x-idempotency-key: a}",
+	} {
+		t.Run(step, func(t *testing.T) { wantSentOnce(t, step) })
+	}
+}
+
+func wantSentOnce(t *testing.T, step string) {
 	asked := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if key := r.Header.Get("Idempotency-Key") + r.Header.Get("X-Idempotency-Key"); (key == "a") != strings.Contains(step, "headers") {
+			t.Errorf("the server got the idempotency key %q", key)
+		}
 		if asked++; asked == 2 {
 			panic(http.ErrAbortHandler) // breaks the connection
 		}
 		fmt.Fprint(w, asked)
 	}))
 	defer server.Close()
-	client := open(t, server, "{dequeue: {http: GET /}}")
+	client := open(t, server, "{dequeue: {"+step+"}}")
 	for turn := 1; turn <= 3; turn++ {
 		got, err := client.Invoke(t.Context(), history.Operation{Kind: history.Dequeue})
 		if breaks := turn == 2; breaks != (err != nil) || harness.IsDefinite(err) || !breaks && !got.Equal(history.Ints(int64(turn))) || asked != turn {

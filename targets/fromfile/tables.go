@@ -128,7 +128,7 @@ func (s *system) makeTablesAt(ctx context.Context, c cluster.Cluster, node clust
 
 // leadsTo returns the database to which a node's clients go.
 func (s *system) leadsTo(ctx context.Context, d *direct, from question) (connection, error) {
-	probe := readiness(history.Read)
+	probe := readiness(d.cluster, history.Read)
 	from.Op, from.Key = probe.Kind, probe.Key
 	at, err := d.follow(ctx, from)
 	if err != nil {

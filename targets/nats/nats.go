@@ -43,6 +43,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 	"github.com/rashomon-io/rashomon/targets/internal/published"
 	"github.com/rashomon-io/rashomon/targets/options"
@@ -198,7 +199,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 		if err != nil {
 			return fmt.Errorf("connect to %s: %w", node, err)
 		}
-		hears, err := conn.SubscribeSync("ready")
+		hears, err := conn.SubscribeSync(runenv.Key(c, "ready"))
 		if err != nil {
 			return fmt.Errorf("subscribe through %s: %w", node, err)
 		}

@@ -53,6 +53,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 	"github.com/rashomon-io/rashomon/targets/internal/consensus"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
@@ -144,7 +145,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 		if err != nil {
 			return err
 		}
-		_, _, err = client.(*line.Client).Read(ctx, "-ready")
+		_, _, err = client.(*line.Client).Read(ctx, runenv.Key(c, "-ready"))
 		client.Close()
 		if err != nil {
 			return err

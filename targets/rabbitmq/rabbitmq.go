@@ -39,6 +39,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 	"github.com/rashomon-io/rashomon/targets/options"
 )
 
@@ -127,7 +128,7 @@ func (o Options) ready(ctx context.Context, c cluster.Cluster) error {
 		if passive {
 			how = s.channel.QueueDeclarePassive
 		}
-		if _, err := how("ready", true, false, false, false, o.queueArguments(c)); err != nil {
+		if _, err := how(runenv.Key(c, "ready"), true, false, false, false, o.queueArguments(c)); err != nil {
 			return fmt.Errorf("declare a queue through %s: %w", node, err)
 		}
 		return nil

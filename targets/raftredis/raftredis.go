@@ -39,6 +39,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 	"github.com/rashomon-io/rashomon/targets/internal/consensus"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 	"github.com/rashomon-io/rashomon/targets/options"
@@ -126,7 +127,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 	}
 	server := redis.Connect(c.Dial, c.Address(leader))
 	defer server.Close()
-	if err := server.IncrBy(ctx, "ready", 0).Err(); err != nil {
+	if err := server.IncrBy(ctx, runenv.Key(c, "ready"), 0).Err(); err != nil {
 		return fmt.Errorf("leader %s cannot commit: %w", leader, err)
 	}
 	return nil

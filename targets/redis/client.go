@@ -358,7 +358,8 @@ func connection(address string) *goredis.Options {
 		MaxRetries:            -1,
 		DialerRetries:         1,
 		DialTimeout:           time.Second,
-		PoolSize:              2, // one is used; after as many failures to connect it would not try again for a second
+		ReadTimeout:           -1, // instead of 5 s; it applies to writing too
+		PoolSize:              2,  // one is used; after as many failures to connect it would not try again for a second
 		PipelinePoolSize:      -1,
 		ContextTimeoutEnabled: true,
 		DisableIdentity:       true,
@@ -368,7 +369,7 @@ func connection(address string) *goredis.Options {
 }
 
 // rejections begin the replies by which a server refuses a command that it has
-// not begun to carry out.
+// not begun to carry out (processCommand in Redis's server.c). A script gets them only before its first write (script.c).
 var rejections = []string{
 	"READONLY ",   // it is a replica
 	"NOREPLICAS ", // min-replicas-to-write

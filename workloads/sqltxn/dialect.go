@@ -13,7 +13,7 @@ type Dialect struct {
 	// Create makes the tables, if they are not there.
 	Create []string
 	// Begin begins a transaction. %s is the level, such as "Repeatable Read"; for the database's
-	// default, statements that have it are left out.
+	// default, statements that have it are left out. Leave it empty for a database without transactions.
 	Begin []string
 	// ReadList and ReadRegister take a key, and return a row of one column or none.
 	ReadList, ReadRegister string

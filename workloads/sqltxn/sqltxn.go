@@ -4,8 +4,9 @@
 //
 // # Which errors are definite
 //
-// A database commits only what it is told to commit. So every error before COMMIT is sent is
-// definite: a serialization failure, a deadlock, a connection that breaks, a time-out. Of COMMIT
+// A database commits only the rows that it is told to commit. So every error before COMMIT is sent is
+// definite: a serialization failure, a deadlock, a connection that breaks, a time-out. If the
+// [Dialect] begins no transaction, each statement takes effect at once, and its error is not definite. Of COMMIT
 // itself, only a refusal is: an SQLSTATE of class 40, "transaction rollback", such as 40001 (a
 // serialization failure; with MySQL and Galera, error 1213, a deadlock) and 40P01 (a deadlock of
 // PostgreSQL), but not 40003, "statement completion unknown", and not an error that says that the
@@ -52,7 +53,7 @@ func (c *Client) Close() error { return c.db.Close() }
 // Transact implements workloads.TxnClient.
 func (c *Client) Transact(ctx context.Context, transaction []workloads.MicroOp) (seen [][]int64, err error) {
 	seen = make([][]int64, len(transaction))
-	err = c.Within(ctx, func(conn *sql.Conn) error {
+	err = c.transact(ctx, func(conn *sql.Conn) error {
 		for i, op := range transaction {
 			var err error
 			if seen[i], err = c.do(ctx, conn, op); err != nil {
@@ -118,7 +119,7 @@ func (c *Client) Write(ctx context.Context, key string, value int64) error {
 // CompareAndSet implements workloads.RegisterClient.
 func (c *Client) CompareAndSet(ctx context.Context, key string, old, new int64) (swapped bool, err error) {
 	var seen []int64
-	err = c.Within(ctx, func(conn *sql.Conn) error {
+	err = c.transact(ctx, func(conn *sql.Conn) error {
 		result, err := conn.ExecContext(ctx, c.dialect.Swap, new, key, old)
 		if err != nil {
 			return err
@@ -143,14 +144,36 @@ func (c *Client) CompareAndSet(ctx context.Context, key string, old, new int64) 
 }
 
 // Within has something done in a transaction of the client's level. Its errors are definite where the
-// package's comment says so. database/sql's own Commit knows no context, and some drivers wait there
-// for ever.
+// package's comment says so. It returns an error if PostgreSQL has aborted the transaction, even if do does not.
+// MySQL goes on without a transaction after a deadlock, so do must return that error.
+//
+// A rollback undoes only changes of rows. If the operation's effect is another one, such as advancing a sequence
+// or taking a session's lock, its outcome is unknown after any error. Return that error as fmt.Errorf("%v", err).
 func (c *Client) Within(ctx context.Context, do func(*sql.Conn) error) error {
+	return c.transact(ctx, func(conn *sql.Conn) error {
+		if err := do(conn); err != nil || len(c.begin) == 0 {
+			return err
+		}
+		// After any error, PostgreSQL refuses further statements, but answers COMMIT as if it had succeeded.
+		const syntaxError = "42" // SELECT needs FROM in some dialects.
+		if _, err := conn.ExecContext(ctx, "SELECT 1"); err != nil && !strings.HasPrefix(stateOf(err), syntaxError) {
+			return fmt.Errorf("before the commit: %w", err)
+		}
+		return nil
+	})
+}
+
+// transact is Within for a function that returns every error. database/sql's own Commit knows no context, and some
+// drivers wait there for ever.
+func (c *Client) transact(ctx context.Context, do func(*sql.Conn) error) error {
 	conn, err := c.db.Conn(ctx)
 	if err != nil {
 		return harness.Definite(err)
 	}
 	defer conn.Close()
+	if len(c.begin) == 0 {
+		return do(conn)
+	}
 	for _, statement := range c.begin {
 		if _, err = conn.ExecContext(ctx, statement); err != nil {
 			break
@@ -186,14 +209,20 @@ func rollBack(ctx context.Context, conn *sql.Conn) {
 // mysqlError is how errors of MySQL's driver begin, which has no method that tells the state.
 var mysqlError = regexp.MustCompile(`^Error \d+ \((\w{5})\): `)
 
-// refused reports whether a server answers that it has rolled back.
-func refused(err error) bool {
-	var state string
+// stateOf returns the SQLSTATE of a server's error, or "".
+func stateOf(err error) string {
 	var stated interface{ SQLState() string } // as of pgx and lib/pq
 	if errors.As(err, &stated) {
-		state = stated.SQLState()
-	} else if match := mysqlError.FindStringSubmatch(err.Error()); match != nil {
-		state = match[1]
+		return stated.SQLState()
 	}
+	if match := mysqlError.FindStringSubmatch(err.Error()); match != nil {
+		return match[1]
+	}
+	return ""
+}
+
+// refused reports whether a server answers that it has rolled back.
+func refused(err error) bool {
+	state := stateOf(err)
 	return strings.HasPrefix(state, "40") && state != "40003" && !strings.Contains(strings.ToLower(err.Error()), "expired")
 }

@@ -25,7 +25,7 @@ const (
 
 // A probe is an input that tests a node's readiness, and changes nothing that the trial will observe.
 type probe struct {
-	input    any
+	draw     draw
 	isolated bool // it is in a partition of its own
 }
 
@@ -60,10 +60,10 @@ func (w *Workload) rehearse() (err error) {
 	if len(parts) == 1 && !w.PerKey {
 		w.Rate = unpartitionedRate
 	}
-	_, input, reads := w.drawRead(random, readyKey, samples+1)
+	d, input, reads := w.drawRead(random, readyKey, samples+1)
 	isolated := w.PerKey || w.isolates(operations, input)
 	if reads || isolated {
-		w.probe = &probe{input, isolated}
+		w.probe = &probe{d, isolated}
 	}
 	return nil
 }
@@ -147,17 +147,20 @@ func (w *Workload) seemsToRead(input any) bool {
 // CanProbe reports whether Probe sends a request. It does not if every input might change the state.
 func (w *Workload) CanProbe() bool { return w.probe != nil }
 
-// Probe sends a harmless request before the trial, and returns its error.
-func (w *Workload) Probe(ctx context.Context, client harness.Client) error {
+// Probe sends a harmless request before the trial, and returns its error. No other request may use the key.
+func (w *Workload) Probe(ctx context.Context, client harness.Client, key string) error {
 	if _, err := w.Bind(client); err != nil || w.probe == nil {
 		return nil // the harness reports the wrong client
 	}
-	output, err := w.Run(ctx, client, readyKey, w.probe.input)
+	d := w.probe.draw
+	d.Key = key
+	input := w.input(d)
+	output, err := w.Run(ctx, client, key, input)
 	if err != nil || w.probe.isolated || w.ReadOnly != nil {
 		return err
 	}
-	if next, accepted := w.model.effects(ctx, w.states[0], w.probe.input, []any{output}); accepted && len(next) > 0 {
-		panic(fmt.Errorf("the input %+v was taken for a read, but it changed the state; set the model's ReadOnly", w.probe.input))
+	if next, accepted := w.model.effects(ctx, w.states[0], input, []any{output}); accepted && len(next) > 0 {
+		panic(fmt.Errorf("the input %+v was taken for a read, but it changed the state; set the model's ReadOnly", input))
 	}
 	return nil
 }

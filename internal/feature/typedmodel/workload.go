@@ -42,6 +42,8 @@ type Workload struct {
 	originals       originals
 	keys            *keys
 
+	keyPrefix string // see PrefixKeys
+
 	// Set by rehearse.
 	basics []any // outputs that any operation might have had
 	states []any // some that the inputs lead to, beginning with the initial ones
@@ -108,7 +110,7 @@ func (w *Workload) generator(worker harness.Worker) harness.Generator {
 		if own != nil && answered && worker.Rand.IntN(2) == 0 && !w.keys.hasTooManyUnknown(previousKey) {
 			key = previousKey
 		}
-		d.Key = keyName(key)
+		d.Key = w.keyPrefix + keyName(key)
 		if own != nil {
 			return own.next(turn.Previous, d), true
 		}
@@ -116,12 +118,20 @@ func (w *Workload) generator(worker harness.Worker) harness.Generator {
 	})
 }
 
+// PrefixKeys is called by the harness for an attached cluster. That prefixes only the key of an operation, which Run does
+// not get, so the keys within inputs need the prefix from the start.
+func (w *Workload) PrefixKeys(prefix string) {
+	if !w.PerKey {
+		w.keyPrefix = prefix
+	}
+}
+
 // Final implements harness.Workload. It visits every key again, with a read if it finds one, to expose lost updates.
 func (w *Workload) Final(worker harness.Worker) harness.Generator {
 	var operations []history.Operation
 	lastKey, issued := w.keys.last()
 	for i := worker.Index; i <= lastKey; i += worker.Of {
-		d, input, _ := w.drawRead(worker.Rand, keyName(i), issued+1+i)
+		d, input, _ := w.drawRead(worker.Rand, w.keyPrefix+keyName(i), issued+1+i)
 		operations = append(operations, w.operation(d, input))
 	}
 	return harness.Each(operations)
