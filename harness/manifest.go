@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/project"
+	"github.com/rashomon-io/rashomon/internal/execution/exact"
 	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/record/defaults"
 )
@@ -123,7 +124,7 @@ func (f *manifestFile) finish(recorded *history.Run, measured *measurements) err
 		return nil
 	}
 	if f.current.Request != nil {
-		f.current.Request.Events = digest(recorded.Events)
+		f.current.Request.Events = exact.Digest(recorded.Events)
 	}
 	recorded.Manifest = f.current
 	return f.write()

@@ -2,27 +2,19 @@ package harness
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"maps"
 	"os"
 	"path/filepath"
-	"reflect"
-	"runtime"
-	"runtime/debug"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/base/textfile"
+	"github.com/rashomon-io/rashomon/internal/execution/exact"
 	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/execution/settings"
-	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 )
 
 // A Scheduler is a Nemesis whose faults follow from its name, its interval and the trial's seed.
@@ -41,12 +33,9 @@ type Scheduler interface {
 // versions of Go and Rashomon, the run's nemesis.jsonl has not been edited, and t.Nemesis is the run's
 // own or a [Scheduler] that knows its faults. [Trial.Replay] works in every case.
 func (t Trial) Rerun(dir string) (Trial, bool) {
-	was, err := history.ReadManifest(dir)
+	was, repeats := exact.Manifest(dir)
 	request := was.Request
-	if err != nil || request == nil || request.Build != buildVersion() || !t.deterministic() {
-		return t, false
-	}
-	if request.Events != "" && request.Events != digestOfEvents(dir) {
+	if !repeats || request.Build != exact.Build() || !t.deterministic() {
 		return t, false
 	}
 	rerun := t
@@ -58,6 +47,7 @@ func (t Trial) Rerun(dir string) (Trial, bool) {
 	case request.NoNemesis:
 		rerun.Nemesis = nil
 	case isScheduler:
+		var err error
 		if rerun.Nemesis, err = scheduler.Reschedule(was.Nemesis, request.Interval); err != nil {
 			return t, false
 		}
@@ -69,7 +59,7 @@ func (t Trial) Rerun(dir string) (Trial, bool) {
 	rerun.ReplayOf = ""
 	rerun.replay.dir = dir
 	rerun.replay.nemesis = rerun.Nemesis
-	rerun.replay.anomaly = recordedAnomaly(dir)
+	rerun.replay.anomaly = exact.Anomaly(dir)
 	return rerun, true
 }
 
@@ -104,7 +94,7 @@ func (t *trialPlan) request() *history.Request {
 	if _, fixed := t.Workload.(again); fixed || t.ReplayOf != "" || !t.deterministic() {
 		return nil
 	}
-	request := &history.Request{Build: buildVersion(), NoNemesis: t.Nemesis == nil}
+	request := &history.Request{Build: exact.Build(), Order: t.args.Order, NoNemesis: t.Nemesis == nil}
 	settings.Copy(settings.InRequest(request), settings.InTrial(&t.Trial))
 	if scheduler, ok := t.Nemesis.(Scheduler); ok {
 		request.Interval = scheduler.FaultInterval()
@@ -129,66 +119,12 @@ func warmCaches() {
 	}
 }
 
-// digestOfEvents returns the digest of a run directory's events, or "" if they cannot be read.
-func digestOfEvents(dir string) string {
-	events, err := eventfile.Read(filepath.Join(dir, history.NemesisFile))
-	if err != nil {
-		return ""
-	}
-	return digest(events)
-}
-
-func digest(events []history.Event) string {
-	text, err := json.Marshal(events)
-	if err != nil {
-		return ""
-	}
-	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:8])
-}
-
-// buildVersion returns the versions of Go and of this module. It ignores the system under test, so
-// that a fixed system gets the schedule that exposed its bug.
-var buildVersion = sync.OnceValue(func() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return runtime.Version()
-	}
-	self := strings.TrimSuffix(reflect.TypeFor[Trial]().PkgPath(), "/harness")
-	for _, module := range info.Deps {
-		if module.Path == self {
-			return runtime.Version() + " " + module.Version
-		}
-	}
-	if info.Main.Path == self && info.Main.Version != "" && info.Main.Version != "(devel)" {
-		return runtime.Version() + " " + strings.TrimSuffix(info.Main.Version, "+dirty")
-	}
-	return runtime.Version()
-})
-
-// recordedAnomaly returns the anomaly that a replay of the run or plan in dir should show, if any.
-func recordedAnomaly(dir string) string {
-	was, _ := history.ReadManifest(dir) // a list of faults has none
-	var result checker.Result
-	if textfile.ReadJSON(filepath.Join(dir, history.ResultFile), &result) != nil {
-		return was.RecordedAnomaly
-	}
-	violations := result.Foremost(was.Claim)
-	switch {
-	case len(violations) == 0:
-		return ""
-	case was.RecordedAnomaly != "" && result.NotRecurred(was) == "":
-		return was.RecordedAnomaly
-	}
-	return string(violations[0].Anomaly)
-}
-
 // replayedAnomaly returns the anomaly that the run which this trial replays has shown, if any.
 func (t *trialPlan) replayedAnomaly() string {
 	if t.ReplayOf == "" {
 		return t.replay.anomaly
 	}
-	return recordedAnomaly(fixcheck.RunDir(t.ReplayOf))
+	return exact.Anomaly(fixcheck.RunDir(t.ReplayOf))
 }
 
 // writeReplayed saves the faults and operations that a deterministic replay was given. What the replay

@@ -40,6 +40,9 @@ const (
 type resolver struct{ trialPlan }
 
 func newResolver(trial Trial, args caller.Args) *resolver {
+	if repeated := args.Repeated; repeated.Dir != "" {
+		trial.replay = replaySource{dir: repeated.Dir, nemesis: trial.Nemesis, anomaly: repeated.Anomaly}
+	}
 	return &resolver{trialPlan{Trial: trial, args: args, policy: policy.Of(trial.Target.Claim), secrets: cmp.Or(args.Secrets, new(secrets.Set))}}
 }
 
@@ -149,6 +152,9 @@ func (t *resolver) resolveWorld() error {
 	if standing, ok := t.World.(cluster.Standing); ok {
 		// The cluster still has the data of earlier trials, so each one gets keys of its own.
 		t.keyPrefix = standing.KeyPrefix() + strings.ToLower(cryptorand.Text()[:10]) + "."
+		if embedsKeys, ok := t.Workload.(interface{ PrefixKeys(string) }); ok {
+			embedsKeys.PrefixKeys(t.keyPrefix)
+		}
 		t.Nodes = cmp.Or(t.Nodes, standing.Size())
 	}
 	return nil

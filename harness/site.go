@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -12,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/rundir"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/logtimes"
 	"github.com/rashomon-io/rashomon/internal/world/calendar"
@@ -38,13 +40,16 @@ type visitor func(context.Context, *deployment) error
 func newSite(t *trialPlan) *site {
 	s := &site{trial: t, files: t.Dir, guard: t.newGuard()}
 	s.redactor = &evidence.Redactor{Secrets: t.secrets, LogFiles: t.Target.LogFiles}
+	if !t.isVirtual() { // A simulation inherits no secret, and must not depend on the environment.
+		t.secrets.LearnEnvironment(os.Environ())
+	}
 	for _, program := range t.Target.Services.Companions {
 		s.redactor.AddProgram(program)
 	}
 	return s
 }
 
-// visit is onCluster in the world's own time. It then removes the secrets from the run directory.
+// visit is onCluster in the world's own time. It then makes the run directory safe to upload.
 func (s *site) visit(ctx context.Context, do visitor) (left, err error) {
 	type outcome struct{ left, err error }
 	ended := make(chan outcome, 1)
@@ -53,8 +58,11 @@ func (s *site) visit(ctx context.Context, do visitor) (left, err error) {
 		ended <- outcome{left, err}
 	})
 	unredacted := s.redactor.Redact(s.trial.Dir)
+	for _, ofNodes := range []string{history.LogsDir, history.DataDir} {
+		unredacted = errors.Join(unredacted, rundir.EscapeNames(filepath.Join(s.trial.Dir, ofNodes)))
+	}
 	if unredacted != nil {
-		unredacted = fmt.Errorf("remove the secrets from %s: %w", s.trial.Dir, unredacted)
+		unredacted = fmt.Errorf("make %s safe to upload: %w", s.trial.Dir, unredacted)
 	}
 	select {
 	case o := <-ended:
@@ -129,11 +137,12 @@ func (s *site) onCluster(ctx context.Context, do visitor) (left, err error) {
 	}
 	waiting := &startWait{logf: t.tell}
 	env := &runenv.Env{
-		Settings: t.Settings,
-		Secrets:  t.secrets,
-		Waiting:  waiting.failed,
-		Logs:     string(logs),
-		Jobs:     t.policy.Needs(guarantee.LateEffects),
+		Settings:  t.Settings,
+		Secrets:   t.secrets,
+		KeyPrefix: t.keyPrefix,
+		Waiting:   waiting.failed,
+		Logs:      string(logs),
+		Jobs:      t.policy.Needs(guarantee.LateEffects),
 	}
 	d := newDeployment(s)
 	if err := d.build(ctx, env); err != nil {

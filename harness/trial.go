@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/internal/base/rundir"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 )
 
@@ -86,6 +87,9 @@ func (t *trialPlan) makeDir() (*trialPlan, error) {
 	}
 	if _, err := os.Stat(filepath.Join(t.Dir, history.HistoryFile)); err == nil {
 		return nil, fmt.Errorf("trial: %s already contains a run; choose another directory", t.Dir)
+	}
+	if err := rundir.Make(t.Dir); err != nil {
+		return nil, err
 	}
 	return t, os.MkdirAll(filepath.Join(t.Dir, history.LogsDir), 0o755)
 }

@@ -49,7 +49,7 @@ func printTable(lines []string) {
 }
 
 // command returns the binary to measure.
-func command(b *testing.B) string {
+func command(b testing.TB) string {
 	if *commandPath != "" {
 		return absolute(b, *commandPath)
 	}
@@ -60,7 +60,7 @@ func command(b *testing.B) string {
 	return binary
 }
 
-func absolute(b *testing.B, path string) string {
+func absolute(b testing.TB, path string) string {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		b.Fatal(err)

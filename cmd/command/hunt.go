@@ -74,7 +74,7 @@ the command that reproduces it. The other runs are discarded.`,
 	own.IntVar(&flags.parallel, "parallel", 0, "number of concurrent trials (default: one per CPU in the simulation, otherwise 1)")
 	own.Var(timespan.NewFlag(&flags.shrink, 0), "shrink", "time to spend shrinking one run of each unexpected violation (--world sim only)")
 	own.BoolVar(&flags.keepGoing, "keep-going", false, "continue after the first unexpected violation")
-	own.IntVar(&flags.repeatEvery, "repeat-every", 0, "run one in `n` simulated seeds twice, to check that they repeat (default: 100)")
+	own.IntVar(&flags.repeatEvery, "repeat-every", 0, "replay one in `n` simulated seeds, to check that they repeat (default: 100)")
 	own.Lookup("seed").Usage = "`number` of the first seed (default: random, and printed)"
 	own.Lookup("dir").Usage = "`directory` for the saved runs (default: runs)"
 	own.Lookup("duration").Usage = "how long to inject faults"

@@ -15,6 +15,7 @@ import (
 	_ "modernc.org/sqlite" // the driver "sqlite"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/base/rundir"
 )
 
 // File is the database's name, in the directory of run directories.
@@ -84,7 +85,7 @@ type Database struct {
 
 // Create opens the database of a directory for writing, and makes both if they are not there.
 func Create(dir string) (*Database, error) {
-	if err := os.MkdirAll(dir, 0o777); err != nil {
+	if err := rundir.Make(dir); err != nil {
 		return nil, err
 	}
 	return open(dir, "rwc", "foreign_keys(1)", (*Database).prepare)

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/rundir"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/promises"
 	"github.com/rashomon-io/rashomon/internal/feature/experiment"
@@ -153,7 +154,7 @@ func (c *comparison) makeDir() (err error) {
 	if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != history.LogsDir }) {
 		return fmt.Errorf("compare: %s is not empty; choose a new or empty directory", c.Dir)
 	}
-	return os.MkdirAll(c.Dir, 0o777)
+	return rundir.Make(c.Dir)
 }
 
 // withExtras returns the runs of each system, followed by its further trials.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/rundir"
 )
 
 // What a run directory holds, and the link beside it.
@@ -28,18 +29,18 @@ const (
 	LatestLink    = "latest"
 )
 
-// CreateRunDir makes <parent>/<name>-<time> with logs/ in it, and points the
+// CreateRunDir makes <parent>/<name>-<time> with logs/ in it, for its owner only, and points the
 // link <parent>/latest at it. The name's characters that a file system or a
 // shell may not like become "-"; if the directory exists already, a number is
 // appended. A file system without links is not an error.
 func CreateRunDir(parent, name string, now time.Time) (string, error) {
-	if err := os.MkdirAll(parent, 0o777); err != nil {
+	if err := rundir.Make(parent); err != nil {
 		return "", fmt.Errorf("cannot create a run directory: %w", err)
 	}
 	base := safeName(name) + "-" + now.Format("20060102T150405")
 	dir := filepath.Join(parent, base)
 	for n := 2; ; n++ {
-		err := os.Mkdir(dir, 0o777)
+		err := os.Mkdir(dir, rundir.Private)
 		if err == nil {
 			break
 		}

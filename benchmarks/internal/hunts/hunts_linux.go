@@ -34,6 +34,8 @@ type Finding struct {
 type report struct {
 	Trials   int
 	Findings []Finding
+
+	Nondeterminism string
 }
 
 func (r report) unexpected() []Finding {
@@ -99,6 +101,13 @@ func (h Hunt) Alarms(tb testing.TB, seeds int) []Finding {
 		tb.Fatalf("the hunt has run only %d of %d seeds:\n%s%s", r.Trials, seeds, p.printed(), &p.stdout)
 	}
 	return r.unexpected()
+}
+
+// Replay runs a number of seeds and replays each. It returns how many it has replayed, and the first difference.
+func (h Hunt) Replay(tb testing.TB, seeds int) (replayed int, difference string) {
+	tb.Helper()
+	r := h.start(tb, fmt.Sprint("--seeds=", seeds), "--keep-going", "--repeat-every=1", "--world=sim").report(tb)
+	return r.Trials, r.Nondeterminism
 }
 
 // A Limit says when a hunt is stopped.

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/rundir"
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 )
 
@@ -97,7 +98,7 @@ func (o Options) selectCampaign(stored []campaign.Campaign, now time.Time) (camp
 // lockCampaign creates the campaign's directory and locks it until the file is closed.
 func lockCampaign(dir, id string) (*os.File, error) {
 	path := filepath.Join(dir, id)
-	if err := os.MkdirAll(path, 0o777); err != nil {
+	if err := rundir.Make(path); err != nil {
 		return nil, err
 	}
 	lock, err := os.Open(path)

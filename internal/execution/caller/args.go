@@ -4,6 +4,7 @@ package caller
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
@@ -29,6 +30,15 @@ type Args struct {
 
 	// MayLackDeletes means that a hunt may have set Deletes without knowing whether the client offers them.
 	MayLackDeletes bool
+
+	Order    json.RawMessage // see history.Request
+	Repeated Repeated        // zero unless the trial has the order of a recorded run
+}
+
+// Repeated is what a trial knows of the run that it repeats.
+type Repeated struct {
+	Dir     string `json:"dir"`
+	Anomaly string `json:"anomaly,omitempty"` // that the run has shown
 }
 
 type argsKey struct{}

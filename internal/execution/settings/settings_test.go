@@ -71,7 +71,7 @@ func TestNoFieldIsDropped(t *testing.T) {
 	}{
 		{"a trial", trial, settings.InTrial(&trial), onlyInGo + "Target Workload Nemesis World Fallback WorkloadFile ReplayOf Dir Progress Command Repeat Report Pack"},
 		{"the defaults", defaults, settings.InDefaults(&defaults), ""},
-		{"a request", request, settings.InRequest(&request), "Build NoNemesis Events"},
+		{"a request", request, settings.InRequest(&request), "Build Order NoNemesis Events"},
 		{"the settings of a trial", ofTrial, &ofTrial, resolved + "Interval"},
 		{"the settings of a run", recorded, &recorded, resolved + "CheckTime CheckMemoryMiB"},
 	} {

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/rundir"
 	"github.com/rashomon-io/rashomon/internal/execution/findings"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
@@ -31,7 +32,7 @@ func (s *search) writePage(r Result, seeds findings.Tally) (string, error) {
 	if dir == "" || s.options.Report == nil {
 		return "", nil
 	}
-	if err := os.MkdirAll(dir, 0o777); err != nil {
+	if err := rundir.Make(dir); err != nil {
 		return "", err
 	}
 	page, path := Describe(r).page(seeds), filepath.Join(dir, latestPage)

@@ -174,6 +174,9 @@ func (l *Loop) run(ctx context.Context, series *Series, index, seed uint64) erro
 	}
 	run.Series, run.Began, run.Took = series, began, time.Since(began)
 	if workers.Virtual && l.RepeatEvery > 0 && index%uint64(l.RepeatEvery) == 0 && run.Err == nil {
+		if workers.Binary.Repeats { // Every step after a failure depends on such a replay.
+			trial = spec.Trial{Replay: run.Dir}
+		}
 		run.Second = new(workers.pool.Run(trial))
 		defer run.Second.Discard()
 	}

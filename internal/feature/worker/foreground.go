@@ -51,8 +51,9 @@ func (f Foreground) Run(ctx context.Context, described spec.Trial, trial harness
 	if f.binary.Path == "" {
 		return harness.Run(caller.WithArgs(ctx, caller.Args{MayLackDeletes: mayLackDeletes(ctx, trial)}), trial)
 	}
-	sent := order{Trial: described, Foreground: true}
-	sent.Seed = trial.Seed
+	described.Seed = trial.Seed
+	sent := orderFor(described)
+	sent.Foreground = true
 	if trial.Age > 0 {
 		workers, err := NewPool(ctx, f.binary, 1, Limit(trial))
 		if err != nil {

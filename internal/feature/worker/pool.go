@@ -29,6 +29,7 @@ type order struct {
 	spec.Trial
 	Aging      aging.Plan    `json:"aging,omitzero"`
 	Inspection *inspect.Plan `json:"inspection,omitempty"`
+	Repeats    *repetition   `json:"repeats,omitempty"`
 	Foreground bool          `json:"foreground,omitempty"` // the user sees standard error, and keeps the run directory
 	Examine    bool          `json:"examine,omitempty"`    // call harness.Examine instead of harness.Run
 }
@@ -78,7 +79,10 @@ func (p *Pool) Inspect(trial spec.Trial, inspection *inspect.Plan) pool.Outcome 
 	if err != nil {
 		return pool.Outcome{Err: err}
 	}
-	return p.Send(order{Trial: trial, Aging: plan, Inspection: inspection})
+	sent := orderFor(trial)
+	sent.Aging = plan
+	sent.Inspection = inspection
+	return p.Send(sent)
 }
 
 // Prepare returns the plan with which the trial must be run. If that has an age, it first ages a cluster, once.

@@ -80,7 +80,8 @@ func serve(ctx context.Context, parse func([]string) (spec.Trial, error), run fu
 
 // run runs the trial of an order in this process.
 func (r Runner) run(ctx context.Context, described order, dir string) (checker.Result, error) {
-	trial, err := r.Resolve(ctx, described.Trial)
+	args := r.Args
+	trial, err := r.resolveOrder(ctx, described, &args)
 	if err == nil && described.Aging.Ages {
 		trial, err = agingTrial(ctx, trial)
 	}
@@ -92,7 +93,6 @@ func (r Runner) run(ctx context.Context, described order, dir string) (checker.R
 		trial.Progress = os.Stderr
 	}
 	trial.Pack = ChecksPacked(trial.Workload)
-	args := r.Args
 	args.Temporary = !described.Foreground
 	args.Secrets = secrets.Announcing(os.Stdout)
 	args.Aging = described.Aging

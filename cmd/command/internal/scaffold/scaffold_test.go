@@ -77,7 +77,7 @@ func TestWorkflowIsAtTheRepositoryRoot(t *testing.T) {
 		t.Fatalf("Write returned %v, %v", result, err)
 	}
 	in, commands, upload := workflowSteps(t, contents(t, root)[".github/workflows/rashomon-my-service-faults.yml"])
-	if in != dir || upload != dir+"/runs\n!"+dir+"/runs/**/latest" || !strings.Contains(commands, "/rashomon@v1.2.3 ") || !strings.Contains(commands, "kernel.apparmor_restrict_unprivileged_userns=0\n") {
+	if in != dir || upload != dir+"/runs\n!"+dir+"/runs/**/latest\n!"+dir+"/runs/**/data" || !strings.Contains(commands, "/rashomon@v1.2.3 ") || !strings.Contains(commands, "kernel.apparmor_restrict_unprivileged_userns=0\n") {
 		t.Errorf("the workflow runs in %q, uploads %q, and has the commands\n%s", in, upload, commands)
 	}
 }
