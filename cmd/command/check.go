@@ -37,6 +37,7 @@ func (c Command) checkCommand() *cobra.Command {
 	var budget budgetFlags
 	var ci ci
 	var claim claimFlags
+	var dir string
 	command := &cobra.Command{
 		Use:   "check DIR|FILE…",
 		Short: "Check a saved run again, or check a Jepsen or Porcupine history",
@@ -49,10 +50,11 @@ func (c Command) checkCommand() *cobra.Command {
 
 A file may be compressed with gzip or encoded in UTF-16. The path - is standard input.
 
-Checking a run directory rewrites its result.json and report, unless --claim, --allow
-or --forbid is given, and says so if that changes the stored verdict. A truncated
+A run directory is never changed. The output names any difference from its stored
+result, and --dir saves a copy of the run with the new result and a report. A truncated
 history is checked as far as it goes.`,
 		Example: c.example(`  NAME check runs/latest
+  NAME check runs/latest --dir checked                      # also write a result and a report
   NAME check store/latest/history.edn                       # detect the model
   NAME check history.edn --model set
   NAME check history.edn --independent no                   # values are not [key value] tuples
@@ -78,12 +80,18 @@ history is checked as far as it goes.`,
 			if first := slices.Index(args, stdinOperand); first >= 0 && slices.Contains(args[first+1:], stdinOperand) {
 				return errors.New("standard input can be read only once; give - only once")
 			}
+			if dir != "" {
+				if err := prepareCheckDir(dir, args); err != nil {
+					return err
+				}
+				options.Drawing = filepath.Join(dir, history.PorcupineFile)
+			}
 			options.Budget = budget.budget()
 			var runs []reports.Entry
 			var results []checker.Result
 			var briefs []summary.Summary
 			for i := range args {
-				run, brief, err := c.checkFirst(command, args[i:], foreign, claim, options)
+				run, brief, err := c.checkFirst(command, args[i:], foreign, claim, options, dir)
 				if err != nil {
 					return failureError{err}
 				}
@@ -102,6 +110,7 @@ history is checked as far as it goes.`,
 	flags.StringVar(&foreign.Model, "workload", "", "another `name` for --model")
 	flags.StringArrayVar(&claim.guarantees, "claim", nil, "check this `guarantee` instead of the target's claim, such as "+strconv.Quote(history.MonotonicReads)+"; may be repeated")
 	group(flags, checkerFlags, "model", "workload", "claim")
+	flags.StringVar(&dir, "dir", "", "new or empty `directory` for a copy of the run, with the new result and a report (default: write nothing)")
 	registerEngine(command, &options.Engine)
 	claim.register(command)
 	budget.register(command)
@@ -127,7 +136,7 @@ func (c Command) summarizeChecked(paths []string, runs []reports.Entry, briefs [
 			s.Rows = slices.Insert(slices.Clone(s.Rows), 0, summary.Row{Label: "shown", Text: inputName(paths[i]) + "; -v shows all"})
 		}
 	}
-	s.Rows = withCorrections(s.Rows, paths, briefs)
+	s.Rows = withDiffering(s.Rows, paths, briefs)
 	s.Verdict, s.Reason = cmp.Or(s.Verdict, summary.Pass), summary.Reason(entries(runs))
 	s.NotTested = xslices.Distinct(xslices.FlatMap(briefs, func(b summary.Summary) []string { return b.NotTested }))
 	if n := len(runsThatAre(checker.Undecided, runs)); n > 0 && s.Verdict == summary.Fail {
@@ -150,8 +159,8 @@ func registerEngine(command *cobra.Command, engine *checker.Engine) {
 	group(command.Flags(), checkerFlags, "engine")
 }
 
-// checkFirst judges the first of the paths, by the claim if there is one, and tells what it found.
-func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jepsen.Options, claim claimFlags, options checker.Options) (judged reports.Entry, brief summary.Summary, err error) {
+// checkFirst judges the first of the paths, by the claim if there is one, and tells what it found. It saves that in dir, if not empty.
+func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jepsen.Options, claim claimFlags, options checker.Options, dir string) (judged reports.Entry, brief summary.Summary, err error) {
 	name := inputName(paths[0])
 	loaded, err := loadLarge(command, paths[0], load.Options{Jepsen: foreign, MemoryBytes: options.Budget.MemoryBytes})
 	if errors.Is(err, history.ErrMemoryLimit) {
@@ -167,18 +176,17 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		return judged, brief, nil
 	}
 	run.Manifest.Claim = claim.apply(run.Manifest.Claim)
-	if run.Dir != "" && !claim.given() {
-		if err := fileversion.CheckDir(run.Dir); err != nil { // before any file is rewritten
+	if run.Dir != "" {
+		if err := fileversion.CheckDir(run.Dir); err != nil {
 			return judged, brief, err
 		}
-		options.Drawing = filepath.Join(run.Dir, history.PorcupineFile)
 	}
 	result, err := c.judge(command, name, run, made, jepsen.CanonicalModel(foreign.Model), options)
 	if err != nil {
 		return judged, brief, err
 	}
-	if command.Context().Err() != nil { // an older result is worth more than "unknown"
-		return judged, brief, fmt.Errorf("interrupted; these were not checked and are unchanged: %s", strings.Join(paths, " "))
+	if command.Context().Err() != nil {
+		return judged, brief, fmt.Errorf("interrupted; these were not checked: %s", strings.Join(paths, " "))
 	}
 	var notes []string
 	if loaded.Format == load.Plume {
@@ -193,19 +201,23 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		}
 		notes = provenance(name, made, result)
 	}
-	var corrections []summary.Row
+	var differing []string
 	if run.Dir != "" && !claim.given() {
-		if corrections, err = replaceResult(run, &result); err != nil {
-			return judged, brief, err
+		differing = differences(run.Dir, result)
+	}
+	if dir != "" {
+		if err := saveChecked(dir, run, result, claim.given()); err != nil {
+			return judged, brief, fmt.Errorf("--dir %s: %w", dir, err)
 		}
 	}
 	brief = c.summarizeRun(run, result)
-	if claim.given() { // The directory has the result for another claim.
-		brief.Path, brief.Next = summary.Row{}, summary.Row{}
+	if dir == "" && run.Dir != "" && (claim.given() || !hasReportOf(run.Dir, result)) {
+		brief.Path = summary.Row{}
+		brief.Next = summary.Row{Label: "next", Text: "add --dir DIR to save this result with a report"}
 	}
-	brief.Rows = slices.Concat(corrections, brief.Rows)
-	for _, row := range corrections {
-		oneline.Fprintf(details(command), "%s: %s\n\n", name, row.Text)
+	brief.Rows = slices.Concat(differencesRow(differing), brief.Rows)
+	for _, difference := range differing {
+		oneline.Fprintf(details(command), "%s differs from its stored result: %s\n", name, difference)
 	}
 	label := "read"
 	for _, note := range notes {
@@ -229,14 +241,6 @@ func tooLarge(command *cobra.Command, name string, err error) reports.Entry {
 	result.Promises = nil
 	fmt.Fprintf(details(command), "unknown: %s\n", reports.Clean(result.Reason, 2000))
 	return reports.Entry{Run: run, Result: result}
-}
-
-// saveChecked rewrites the result and the report in a run's directory.
-func saveChecked(run *history.Run, result checker.Result) error {
-	if err := history.WriteJSON(filepath.Join(run.Dir, history.ResultFile), result); err != nil {
-		return err
-	}
-	return reports.WriteRun(run, result)
 }
 
 // oneOf refuses a name, if one was given, that is none of these.

@@ -9,11 +9,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -91,10 +89,11 @@ func (c Command) run(args []string, stdout, stderr io.Writer) (code int) {
 			code = exitCrash
 		}
 	}()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	ctx, stop := untilSignal(signalPatience, func() {
+		say(fmt.Errorf("interrupted, and still not finished after %v", signalPatience))
+		os.Exit(exitCrash)
+	})
 	defer stop()
-	// A second Ctrl-C ends the program at once. Of the other signals, timeout sends two.
-	context.AfterFunc(ctx, func() { signal.Reset(os.Interrupt) })
 
 	if err := c.validate(); err != nil {
 		say(err)

@@ -74,11 +74,12 @@ func TestReportNamesFamiliesWithoutFaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = "Not tested: some fault families were skipped (powerloss, slowdisk); the run ended before some fault families were due ("
-	code, stdout, stderr := Execute("check", "-v", dir)
+	checked := t.TempDir()
+	code, stdout, stderr := Execute("check", "-v", dir, "--dir", checked)
 	if code != 0 || !strings.Contains(stdout, want) {
 		t.Errorf("exit code %d, want 0 and %q:\n%s%s", code, want, stdout, stderr)
 	}
-	if page, err := os.ReadFile(filepath.Join(dir, history.ReportFile)); err != nil || !strings.Contains(string(page), want) {
+	if page, err := os.ReadFile(filepath.Join(checked, history.ReportFile)); err != nil || !strings.Contains(string(page), want) {
 		t.Errorf("the report lacks %q: %v", want, err)
 	}
 }

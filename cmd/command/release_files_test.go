@@ -51,7 +51,8 @@ func TestReleasedRunsKeepTheirVerdictsAndMetrics(t *testing.T) {
 			if err := os.Remove(filepath.Join(dir, history.ResultFile)); err != nil {
 				t.Fatal(err)
 			}
-			if code, _, stderr := command.Execute("check", dir); code > 1 {
+			checked := filepath.Join(t.TempDir(), "checked")
+			if code, _, stderr := command.Execute("check", dir, "--dir", checked); code > 1 {
 				t.Fatalf("check: exit code %d: %s", code, stderr)
 			}
 			if stored["verdict"] == "valid" { // Earlier releases counted what only might have been lost.
@@ -60,7 +61,7 @@ func TestReleasedRunsKeepTheirVerdictsAndMetrics(t *testing.T) {
 			if filepath.Dir(result) == "a701c15/shrunk" { // Its one write could not have broken "linearizable writes".
 				stored["guarantees"].([]any)[0].(map[string]any)["verdict"] = "unknown"
 			}
-			now := metrics(t, dir)
+			now := metrics(t, checked)
 			// Recovery once ended with any answer of each node. It now also waits for failing updates, and for lagging replicas.
 			then, later := stored["statistics"].(map[string]any), now["statistics"].(map[string]any)
 			if before, after := then["recovery_ns"].(float64), later["recovery_ns"].(float64); before >= 0 && after > before {

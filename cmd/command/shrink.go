@@ -72,7 +72,7 @@ func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 	}
 	defer failed.Close()
 	if _, err = failed.Finding(); errors.Is(err, shrink.ErrUnchecked) {
-		err = fmt.Errorf(`%w; run "%s check %s" first`, err, s.of.Name, dir)
+		err = fmt.Errorf(`%w; run "%s check %s --dir NEW", and shrink NEW`, err, s.of.Name, dir)
 	}
 	if err != nil {
 		return err

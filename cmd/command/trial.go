@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/rundir"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -188,7 +189,7 @@ func shell(words []string) string { return shellwords.Join(words) }
 // prepare creates the directory for the results.
 func (f *trialFlags) prepare(name string) error {
 	if f.dir != "" {
-		return f.makeDir()
+		return makeEmptyDir(f.dir)
 	}
 	dir, err := history.CreateRunDir("runs", name, time.Now())
 	if err != nil {
@@ -198,13 +199,13 @@ func (f *trialFlags) prepare(name string) error {
 	return nil
 }
 
-// makeDir makes the run directory that the user has named.
-func (f *trialFlags) makeDir() error {
-	entries, err := os.ReadDir(f.dir)
+// makeEmptyDir makes the run directory that the user has named.
+func makeEmptyDir(dir string) error {
+	entries, err := os.ReadDir(dir)
 	if err == nil && len(entries) > 0 {
-		return fmt.Errorf("--dir %s is not empty; choose a new or empty directory", f.dir)
+		return fmt.Errorf("--dir %s is not empty; choose a new or empty directory", dir)
 	}
-	if err := os.MkdirAll(f.dir, 0o777); err != nil {
+	if err := rundir.Make(dir); err != nil {
 		return failureError{fmt.Errorf("cannot create --dir: %w", err)}
 	}
 	return nil
@@ -289,7 +290,7 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			}
 			confirms := unchanged && confirmFor > 0 && (replayed.Similar.Counted() || fixcheck.AlwaysChecked(replayed.Manifest) || command.Flags().Changed("confirm-for"))
 			if flags.dir != "" { // what cannot be is told before anything is built
-				if err := flags.makeDir(); err != nil {
+				if err := makeEmptyDir(flags.dir); err != nil {
 					return err
 				}
 			}

@@ -136,8 +136,8 @@ func (s *Site) look(dir string) trial {
 		}
 		s.known[dir] = of
 	}
-	if _, err := s.root.Stat(path.Join(dir, history.ReportFile)); err == nil {
-		of.Report = (&url.URL{Path: "/" + path.Join(dir, history.ReportFile)}).String() // which is made after the result
+	if _, err := s.root.Stat(path.Join(dir, history.ReportFile)); err == nil || !written.IsZero() {
+		of.Report = (&url.URL{Path: "/" + path.Join(dir, history.ReportFile)}).String()
 	}
 	return of.trial
 }

@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"net/http"
 	"net/netip"
@@ -131,6 +132,10 @@ func (s *Site) report(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	file, written, err := s.open(name)
+	if errors.Is(err, fs.ErrNotExist) && path.Base(name) == history.ReportFile {
+		s.render(w, r, path.Dir(name))
+		return
+	}
 	if err != nil {
 		http.NotFound(w, r)
 		return

@@ -241,28 +241,6 @@ func TestServedReportsMayRunScriptsOfEarlierReleases(t *testing.T) {
 	}
 }
 
-// A report is made after the result, and may take a while.
-func TestAReportThatComesLate(t *testing.T) {
-	dir := t.TempDir()
-	keep(t, filepath.Join(dir, "one"), "", 1)
-	report := filepath.Join(dir, "one", history.ReportFile)
-	s := newSite(t, dir)
-	for _, there := range []bool{false, true} {
-		var err error
-		if there {
-			err = os.WriteFile(report, nil, 0o644)
-		} else {
-			err = os.Remove(report)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		if all, _, err := s.trials(); err != nil || len(all) != 1 || (all[0].Report != "") != there {
-			t.Errorf("there is a report: %t; got %+v, %v", there, all, err)
-		}
-	}
-}
-
 // The trend stands for every run, in few bars.
 func TestTrend(t *testing.T) {
 	began := time.Date(2026, 3, 1, 22, 0, 0, 0, time.UTC)

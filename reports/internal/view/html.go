@@ -60,7 +60,7 @@ func WriteRun(run *history.Run, result checker.Result) error {
 func ReadResultFile(path string) (checker.Result, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return checker.Result{}, fmt.Errorf("%w; run \"rashomon check\" on the run directory to create it", err)
+		return checker.Result{}, fmt.Errorf("%w; %s", err, recreate)
 	}
 	defer file.Close()
 	result, err := ReadResult(file)
@@ -92,7 +92,7 @@ func ReadResult(in io.Reader) (result checker.Result, err error) {
 	return result, nil
 }
 
-const recreate = `run "rashomon check" on the run directory to recreate it`
+const recreate = `run "rashomon check RUN --dir NEW" to get a copy of the run with a new one`
 
 // jsonProblem describes a decoding error without naming Go types.
 func jsonProblem(err error) string {
