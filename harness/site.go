@@ -40,7 +40,9 @@ type visitor func(context.Context, *deployment) error
 func newSite(t *trialPlan) *site {
 	s := &site{trial: t, files: t.Dir, guard: t.newGuard()}
 	s.redactor = &evidence.Redactor{Secrets: t.secrets, LogFiles: t.Target.LogFiles}
-	if !t.isVirtual() { // A simulation inherits no secret, and must not depend on the environment.
+	if t.isVirtual() { // A simulation inherits no secret, and must not depend on the environment.
+		t.secrets.Expect(os.Environ())
+	} else {
 		t.secrets.LearnEnvironment(os.Environ())
 	}
 	for _, program := range t.Target.Services.Companions {

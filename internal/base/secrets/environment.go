@@ -36,3 +36,32 @@ func (s *Set) LearnEnvironment(variables []string) {
 		s.LearnSetting(name, value)
 	}
 }
+
+// Expect is like [Set.LearnEnvironment], but adds a variable's secret only when [Set.Learn] meets it, under any name. What
+// the Set does therefore does not depend on variables that nothing uses.
+func (s *Set) Expect(variables []string) {
+	var values []string
+	for _, variable := range variables {
+		name, value, _ := strings.Cut(variable, "=")
+		if IsName(name) && !ordinary.MatchString(bareOf(value)) {
+			values = append(values, value)
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.expected = values
+}
+
+func (s *Set) learnExpected(text string) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	expected := s.expected
+	s.mu.Unlock()
+	for _, value := range expected {
+		if strings.Contains(text, value) {
+			s.add("", value, "")
+		}
+	}
+}

@@ -33,3 +33,17 @@ func TestShortNamesAreLearned(t *testing.T) {
 		}
 	}
 }
+
+func TestExpectedSecretIsLearnedUnderAnyName(t *testing.T) {
+	const used, unused = "Zq9-made-up-7741", "Yp8-made-up-6630"
+	set := new(Set)
+	set.Expect([]string{"SHOP_TOKEN=" + used, "GITHUB_TOKEN=" + unused, "DB_PASS=postgres", "HOME=/home/made-up"})
+	set.LearnCommand([]string{"store", "--user=postgres", "--data=/home/made-up"})
+	if !set.IsEmpty() {
+		t.Fatal("the Set has a secret that nothing uses")
+	}
+	set.LearnSetting("UPSTREAM", used)
+	if got, want := set.Mask(used+" "+unused), strings.Repeat("*", len(used))+" "+unused; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

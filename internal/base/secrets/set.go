@@ -36,11 +36,13 @@ type Set struct {
 	masked   map[string]string // texts, and their replacements of the same length
 	replacer *strings.Replacer // for masked; nil if it is out of date
 	announce io.Writer         // nil unless the Set is of a worker process
+	expected []string          // see Expect
 }
 
 // Learn adds the secrets that [MaskNamed] would find in a request, a command or a configuration file.
 func (s *Set) Learn(text string) {
 	text = text[:min(len(text), maxScanned)]
+	s.learnExpected(text)
 	if !hasHint(text) {
 		return
 	}
