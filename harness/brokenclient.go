@@ -40,6 +40,9 @@ type crashCount struct {
 func (c *clientCrashes) watch(invoke Invoke, fail func(error)) Invoke {
 	return func(ctx context.Context, o history.Operation) (history.Value, error) {
 		output, err := invoke(ctx, o)
+		if runaway, ok := errors.AsType[runenv.Runaway](err); ok {
+			fail(misconfigured(fmt.Sprintf("client: %s: %v", o.Kind, runaway)))
+		}
 		if c.watching.Load() {
 			if stop := c.add(o.Kind, err); stop != nil {
 				fail(stop)

@@ -14,6 +14,7 @@ import (
 	tree "text/template/parse"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // What one execution of a template may use. That of an answer may use more in proportion to its reply.
@@ -29,6 +30,8 @@ var (
 	errTooManySteps = errors.New("the template takes more than 500,000 steps; does it loop?")
 	errTooManyBytes = errors.New("the template handles more than 128 MiB of text")
 )
+
+func isRunaway(err error) bool { return errors.As(err, new(runenv.Runaway)) }
 
 // A budget ends a template that loops or grows. It counts work instead of time, so that a simulation repeats. The functions
 // of a template cannot see its execution, so they share one budget, and executions take turns.

@@ -28,6 +28,9 @@ func (s *step) readError(r reply, failure error) ([]string, error) {
 		return nil, failure
 	}
 	said, err := s.Answer.fill(r)
+	if isRunaway(err) {
+		return nil, err
+	}
 	if err != nil || strings.TrimSpace(said) == "" { // the template may have gone on to the missing .Reply
 		return nil, failure
 	}

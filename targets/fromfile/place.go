@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/world/runenv"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
@@ -182,7 +183,10 @@ func (t text) fill(from any) (string, error) {
 		return "", nil
 	}
 	filled, err := t.budget.execute(t.template, from)
-	if err != nil {
+	switch {
+	case errors.Is(err, errTooManySteps), errors.Is(err, errTooManyBytes):
+		return "", runenv.Runaway{Err: t.wrong(explainTemplate(err, from))}
+	case err != nil:
 		return "", t.wrong(explainTemplate(err, from))
 	}
 	return filled, nil

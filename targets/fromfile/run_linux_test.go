@@ -190,6 +190,17 @@ func TestClientThatAlwaysCrashesStopsTheWarmUp(t *testing.T) {
 	wantText(t, fmt.Sprint(err), "client: no write succeeded in the warm-up", "(exit status 1): Traceback: | KeyError: value")
 }
 
+func TestAnswerThatLoopsEndsTheTrial(t *testing.T) {
+	t.Parallel()
+	trial, _ := briefTrial(t, listener+`ready: {run: ['true']}
+client:
+  read: {run: [echo, real], answer: '{{if contains "real" .Reply}}{{range 100000000000}}{{end}}{{end}}ok'}
+  write: {run: ['true'], answer: ok}`, "")
+	trial.Quiet = time.Hour
+	_, _, err := harness.Run(t.Context(), trial)
+	wantText(t, fmt.Sprint(err), "client: read: ", "does it loop?")
+}
+
 func TestNodesRestartUntilTheClusterIsReady(t *testing.T) {
 	testtier.RealTime(t, "runs servers as processes")
 	t.Parallel()

@@ -89,3 +89,10 @@ type BrokenClient struct{ Err error }
 func (b BrokenClient) Error() string { return b.Err.Error() }
 
 func (b BrokenClient) Unwrap() error { return b.Err }
+
+// A Runaway is the error of a template that has exceeded its budget. The target's file is at fault, so it ends the trial.
+type Runaway struct{ Err error }
+
+func (r Runaway) Error() string { return r.Err.Error() }
+
+func (r Runaway) Unwrap() error { return r.Err }
