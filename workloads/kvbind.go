@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 
 // longestPoll limits how long one operation waits for events.
@@ -42,9 +43,12 @@ func (s *kvSession) invoke(ctx context.Context, o history.Operation) (output his
 	if err != nil {
 		return output, harness.Definite(fmt.Errorf("invalid %s: %w", o.Kind, err))
 	}
-	if o.Kind == kv.Events {
+	switch {
+	case o.Kind == kv.Events:
 		output, err = s.poll(ctx, o.Key, request)
-	} else {
+	case o.Kind == kv.Compact && isShared(o.Key):
+		err = errSharedHistory
+	default:
 		output, err = s.call(ctx, o.Key, request)
 	}
 	switch {
@@ -55,6 +59,14 @@ func (s *kvSession) invoke(ctx context.Context, o history.Operation) (output his
 		return output, harness.ErrPrecondition
 	}
 	return output, err
+}
+
+var errSharedHistory = fmt.Errorf("%w: a compaction would discard the history of all keys in an attached cluster", errors.ErrUnsupported)
+
+// isShared reports whether the harness has given a namespace the prefix of a cluster that is not the trial's own.
+func isShared(namespace string) bool {
+	namespace = strings.TrimPrefix(namespace, aging.KeyPrefix)
+	return namespace != kvNamespace && namespace != watchNamespace
 }
 
 func (s *kvSession) call(ctx context.Context, namespace string, request kvop.Request) (history.Value, error) {
