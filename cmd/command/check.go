@@ -202,7 +202,7 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		notes = provenance(name, made, result)
 	}
 	var differing []string
-	if run.Dir != "" && !claim.given() {
+	if run.Dir != "" {
 		differing = differences(run.Dir, result)
 	}
 	if dir != "" {
