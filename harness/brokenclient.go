@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -41,7 +42,8 @@ func (c *clientCrashes) watch(invoke Invoke, fail func(error)) Invoke {
 	return func(ctx context.Context, o history.Operation) (history.Value, error) {
 		output, err := invoke(ctx, o)
 		if runaway, ok := errors.AsType[runenv.Runaway](err); ok {
-			fail(misconfigured(fmt.Sprintf("client: %s: %v", o.Kind, runaway)))
+			reason, _, _ := strings.Cut(runaway.Error(), "\n") // An excerpt of the file follows.
+			fail(misconfigured(fmt.Sprintf("client: %s: %s", o.Kind, reason)))
 		}
 		if c.watching.Load() {
 			if stop := c.add(o.Kind, err); stop != nil {
