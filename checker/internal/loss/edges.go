@@ -1,7 +1,9 @@
 package loss
 
 import (
+	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
@@ -18,9 +20,11 @@ type Edge struct {
 	cuts []incident.Incident
 	// apart has, for each node that was asked about, when it was certainly unaffected by the fault.
 	apart map[string]sentence.Span
+	// earliest is the first From of this edge and the later ones.
+	earliest time.Duration
 }
 
-// Edges are those of one run.
+// Edges are those of one run, ordered by their ends.
 type Edges []Edge
 
 // EdgesOf returns the edges of a run.
@@ -44,6 +48,12 @@ func EdgesOf(run *history.Run) (edges Edges) {
 		}
 		edges = append(edges, edge)
 	}
+	slices.SortStableFunc(edges, func(a, b Edge) int { return cmp.Compare(a.To, b.To) })
+	earliest := history.Never
+	for i := range slices.Backward(edges) {
+		earliest = min(earliest, edges[i].From)
+		edges[i].earliest = earliest
+	}
 	return edges
 }
 
@@ -51,11 +61,17 @@ func EdgesOf(run *history.Run) (edges Edges) {
 // history.Never if there is none. The server may have acknowledged it at any time during the call.
 func (edges Edges) Distance(o *history.Operation) time.Duration {
 	nearest := history.Never
-	for i := range edges {
-		e := &edges[i]
+	consider := func(e *Edge) {
 		if distance := max(e.From-o.Complete, o.Invoke-e.To, 0); distance < nearest && e.canUndo(o) {
 			nearest = distance
 		}
+	}
+	later := sort.Search(len(edges), func(i int) bool { return edges[i].To >= o.Invoke })
+	for i := later - 1; i >= 0 && o.Invoke-edges[i].To < nearest; i-- {
+		consider(&edges[i])
+	}
+	for i := later; i < len(edges) && edges[i].earliest-o.Complete < nearest; i++ {
+		consider(&edges[i])
 	}
 	return nearest
 }
