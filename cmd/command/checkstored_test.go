@@ -54,6 +54,14 @@ func TestCheckNamesDifferencesFromTheStoredResult(t *testing.T) {
 	}
 }
 
+func TestCheckNamesDifferencesUnderAnotherClaim(t *testing.T) {
+	t.Chdir(checkedCopy(t))
+	edit(t, "result.json", `"as claimed"`, `"not as claimed"`)
+	if output := checkInPlace(t, 0, "--allow", "stale read"); !strings.Contains(output, "the verdict was FAIL and is PASS") {
+		t.Errorf("got %s", output)
+	}
+}
+
 func TestCheckWritesOnlyWhereItIsAsked(t *testing.T) {
 	copied := checkedCopy(t)
 	for _, name := range []string{"trial.json", "history.jsonl", "result.json", "report.html"} {
