@@ -165,7 +165,8 @@ func TestReadHistoryRefuses(t *testing.T) {
 		{"a later version's value", strings.Replace(header, "2", "1", 1) + invoke + `{"time":6,"process":0,"type":"ok","op":"read","value":["x"]}`, `line 3: value ["x"] is not allowed in format version 1`},
 		{"long name", header + `{"` + strings.Repeat("x", 1000) + `":1}`, `line 2: unknown field "xxx`},
 		{"hostile op", header + `{"time":5,"process":0,"type":"ok","op":"\n` + strings.Repeat("x", 1000) + `"}`, `line 2: process 0 completes "\nxxx`},
-		{"long line", header + strings.Repeat(" ", lineLimit) + "\n", "line 2: longer than 64 MiB"},
+		{"long line", header + strings.Repeat("x", lineLimit) + "\n", "line 2: longer than 64 MiB"},
+		{"endless spaces", header + strings.Repeat(" ", 2<<20) + "\n", "more than 1 MiB of blank lines or spaces"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := ReadHistory(strings.NewReader(test.text))

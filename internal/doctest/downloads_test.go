@@ -34,6 +34,9 @@ var basicModules = []string{
 	"pgregory.net/rapid",
 }
 
+// raceModules are those of the netns world, which rashomontest links under -race for the trial that looks for data races.
+var raceModules = []string{"github.com/florianl/go-nfqueue/v2", "github.com/google/nftables", "github.com/mdlayher/netlink"}
+
 // userPackages are those that users' tests import.
 var userPackages = []string{
 	"rashomontest", "rashomontest/containers", "checker", "checker/guarantees", "nemesis", "workloads",
@@ -48,8 +51,9 @@ var userPackages = []string{
 func TestUsersDownloadLittle(t *testing.T) {
 	testtier.Full(t, "reads the module's source")
 	graph := readImports(t)
-	if _, linked := graph.reach(graph.code["rashomontest"]); len(without(linked, basicModules)) > 0 {
-		t.Errorf("rashomontest imports %q", without(linked, basicModules))
+	_, linked := graph.reach(graph.code["rashomontest"])
+	if extra := without(linked, slices.Concat(basicModules, raceModules)); len(extra) > 0 {
+		t.Errorf("rashomontest imports %q", extra)
 	}
 	for _, dir := range userPackages {
 		if len(graph.code[dir]) == 0 {

@@ -45,8 +45,8 @@ client: {read: {http: GET /k, answer: ok}, write: {http: PUT /k}}`, "")
 }
 
 func TestDriversInheritNoSecrets(t *testing.T) {
-	const section = `{load: {run: [env, 'DB_PASS={{env "DB_PASS"}}', bash, '{{.Dir}}/client.sh']}}`
-	dir, _, _, err := runDriversIn(t, process.World(), section, setJobVariables(t))
+	const section = `{load: {run: [env, 'DB_PASS={{env "DB_PASS"}}', bash, '{{.Dir}}/client.sh', '{{.Address}}']}, check: {run: ['true']}}`
+	dir, _, _, err := runDriversIn(t, process.World(), section, connects+setJobVariables(t))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,8 @@
-package harness_test
+package rashomontest_test
 
 import (
 	"context"
+	"errors"
 	"net"
 	"strings"
 	"sync"
@@ -55,15 +56,33 @@ var readsOfKeys = rashomontest.Porcupine[*keyLog, string, int]{
 	},
 }
 
-// A listeningWorld is a standing one whose nodes accept connections.
-type listeningWorld struct{ standing }
+// A listeningWorld has a cluster that others use too. Its nodes only accept connections.
+type listeningWorld struct{}
 
-func (w listeningWorld) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
-	built, err := w.standing.Build(ctx, spec)
-	return listeningCluster{built}, err
+func (listeningWorld) Name() string                                  { return "listening" }
+func (listeningWorld) Size() int                                     { return 3 }
+func (listeningWorld) KeyPrefix() string                             { return "test/" }
+func (listeningWorld) Supports(context.Context, cluster.Fault) error { return errors.ErrUnsupported }
+
+func (listeningWorld) Build(_ context.Context, spec cluster.Spec) (cluster.Cluster, error) {
+	return listeningCluster{nodes: spec.Nodes}, nil
 }
 
-type listeningCluster struct{ cluster.Cluster }
+type listeningCluster struct {
+	cluster.Cluster // for the faults, which are never called
+	nodes           []cluster.Node
+}
+
+func (c listeningCluster) Nodes() []cluster.Node                       { return c.nodes }
+func (listeningCluster) Role(cluster.Node) string                      { return "" }
+func (listeningCluster) PortAddress(cluster.Node, string) string       { return "" }
+func (listeningCluster) Address(n cluster.Node) string                 { return n }
+func (listeningCluster) ClientAddress(n cluster.Node, _ string) string { return n }
+func (listeningCluster) Start(context.Context, cluster.Node) error     { return nil }
+func (listeningCluster) State(cluster.Node) cluster.State              { return cluster.Running }
+func (listeningCluster) Linked() error                                 { return nil }
+func (listeningCluster) Means(cluster.Fault) string                    { return "" }
+func (listeningCluster) Close() error                                  { return nil }
 
 func (listeningCluster) Dial(context.Context, string) (net.Conn, error) {
 	near, _ := net.Pipe()
