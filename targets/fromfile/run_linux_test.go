@@ -192,7 +192,7 @@ func TestClientThatAlwaysCrashesStopsTheWarmUp(t *testing.T) {
 
 func TestAnswerThatLoopsEndsTheTrial(t *testing.T) {
 	t.Parallel()
-	trial, _ := briefTrial(t, listener+`ready: {run: ['true']}
+	trial, _ := briefTrial(t, listener+`ready: {http: PUT /k}
 client:
   read: {run: [echo, real], answer: '{{if contains "real" .Reply}}{{range 100000000000}}{{end}}{{end}}ok'}
   write: {run: ['true'], answer: ok}`, "")
