@@ -176,7 +176,7 @@ func (a *asker) act(ctx context.Context, s *step, q question, output io.Writer) 
 	r.Reply = stdout.String()
 	if err != nil {
 		r.Error = err.Error()
-		return s.readError(r, fmt.Errorf("%s: %w", words[0], err))
+		return s.readError(&r, fmt.Errorf("%s: %w", words[0], err))
 	}
 	return s.read(&r)
 }

@@ -31,7 +31,15 @@ var (
 	errTooManyBytes = errors.New("the template handles more than 128 MiB of text")
 )
 
-func isRunaway(err error) bool { return errors.As(err, new(runenv.Runaway)) }
+// fillAnswer returns what the step's answer template says about a reply. Callers may take an error to mean that the
+// template was written for other replies, so one that exceeds its budget is also noted in the reply.
+func (s *step) fillAnswer(r *reply) (string, error) {
+	said, err := s.Answer.fill(*r)
+	if errors.As(err, new(runenv.Runaway)) {
+		r.runaway = err
+	}
+	return said, err
+}
 
 // A budget ends a template that loops or grows. It counts work instead of time, so that a simulation repeats. The functions
 // of a template cannot see its execution, so they share one budget, and executions take turns.

@@ -214,7 +214,7 @@ func (c *client) drop() {
 	c.program, c.opened = nil, false
 }
 
-// reaches returns nil if the client can be opened at the seat, and carries out the operation there,
+// reaches returns nil if the client can be opened at the seat, and runs the operation there,
 // if that has a kind.
 func (c *client) reaches(ctx context.Context, seat request, o history.Operation, timeout time.Duration) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)

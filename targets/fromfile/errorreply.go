@@ -23,14 +23,11 @@ func (s *step) answerUses(field *regexp.Regexp) bool {
 
 // readError is read for an error reply. If the answer yields nothing for it, the result is failure.
 // An answer without .Error was written for successful replies, and never sees an error reply.
-func (s *step) readError(r reply, failure error) ([]string, error) {
+func (s *step) readError(r *reply, failure error) ([]string, error) {
 	if r.Error == "" || !s.seesErrors {
 		return nil, failure
 	}
-	said, err := s.Answer.fill(r)
-	if isRunaway(err) {
-		return nil, err
-	}
+	said, err := s.fillAnswer(r)
 	if err != nil || strings.TrimSpace(said) == "" { // the template may have gone on to the missing .Reply
 		return nil, failure
 	}
@@ -42,7 +39,7 @@ func (s *step) readError(r reply, failure error) ([]string, error) {
 // The checker would rely on that result.
 func (s *step) checkErrorHandling(example question) error {
 	const unheardOf = "something went wrong"
-	_, err := s.readError(reply{question: example, Error: unheardOf}, errors.New(unheardOf))
+	_, err := s.readError(&reply{question: example, Error: unheardOf}, errors.New(unheardOf))
 	if err != nil && !errors.Is(err, harness.ErrPrecondition) {
 		return nil
 	}

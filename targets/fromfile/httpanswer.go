@@ -38,7 +38,7 @@ const acceptedHint = `; if this accepts a job that is done later, claim "at leas
 // answerTo returns the step's answer to a reply, or else the default one. The hint belongs after a resulting error.
 func (s *step) answerTo(received *reply) (said, hint string, err error) {
 	r := *received
-	said, err = s.Answer.fill(r)
+	said, err = s.fillAnswer(received)
 	isError := r.Status >= http.StatusMultipleChoices
 	switch outcome, _ := splitAnswer(said); {
 	case err != nil && !isError:

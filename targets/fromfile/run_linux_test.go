@@ -6,6 +6,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -195,6 +197,21 @@ func TestAnswerThatLoopsEndsTheTrial(t *testing.T) {
 	trial, _ := briefTrial(t, listener+`ready: {http: PUT /k}
 client:
   read: {run: [echo, real], answer: '{{if contains "real" .Reply}}{{range 100000000000}}{{end}}{{end}}ok'}
+  write: {run: ['true'], answer: ok}`, "")
+	trial.Quiet = time.Hour
+	_, _, err := harness.Run(t.Context(), trial)
+	wantText(t, fmt.Sprint(err), "client: read: ", "does it loop?")
+}
+
+func TestAnswerThatLoopsOnAnErrorEndsTheTrial(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "real", http.StatusNotFound)
+	}))
+	defer server.Close()
+	trial, _ := briefTrial(t, listener+`ready: {http: PUT /k}
+client:
+  read: {http: GET /k, address: '`+server.Listener.Addr().String()+`', answer: '{{if contains "real" .Reply}}{{range 100000000000}}{{end}}{{end}}ok'}
   write: {run: ['true'], answer: ok}`, "")
 	trial.Quiet = time.Hour
 	_, _, err := harness.Run(t.Context(), trial)

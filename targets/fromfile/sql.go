@@ -194,7 +194,7 @@ func (a *asker) askSQL(ctx context.Context, s *step, r *reply) (words []string, 
 	}
 	if r.Error = sqlError(err); r.Error != "" {
 		r.Reply = nil
-		return s.readError(*r, err)
+		return s.readError(r, err)
 	}
 	return words, cmp.Or(err, answered)
 }

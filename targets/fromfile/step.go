@@ -123,6 +123,8 @@ type reply struct {
 	null     bool   // Redis has replied with nil
 	unframed bool   // the body ended with the connection, so it may be incomplete
 
+	runaway error // of an answer template that exceeded its budget, which overrides every outcome
+
 	jobs          bool // an add submits a job
 	answered      bool // the step's own answer applied, not the default
 	leadsToResult bool // the status is 302 or 303, and the location is on the same server
@@ -131,7 +133,7 @@ type reply struct {
 // refusable are the operations that a system may rightly refuse. A reply of Redis or SQL alone does not say that it has.
 var refusable = []history.Kind{history.CompareAndSet, history.CreateIfAbsent, history.Acquire, history.Release, history.Transfer, history.Commit}
 
-// refusingStatuses mean that the server has not carried out the request (RFC 9110, section 15.5; RFC 4918; RFC 6585; RFC 7725;
+// refusingStatuses mean that the server has not executed the request (RFC 9110, section 15.5; RFC 4918; RFC 6585; RFC 7725;
 // RFC 8470). The others promise nothing: etcd applies some writes that it answers with 429, and 406 may concern only the reply.
 const refusingStatuses = "400 401 403 404 405 407 410 411 413 414 415 416 417 421 422 423 425 426 428 431 451"
 
@@ -300,6 +302,9 @@ func (a *asker) ask(ctx context.Context, s *step, q question) ([]string, error) 
 func (a *asker) exchange(ctx context.Context, s *step, r *reply) (words []string, err error) {
 	began := time.Now()
 	defer func() {
+		if r.runaway != nil {
+			words, err = nil, r.runaway
+		}
 		a.system.servedBy(ctx, a.cluster, r.server)
 		err = a.session.secrets.MaskError(err)
 		a.log(s, r, began, err)
@@ -328,7 +333,7 @@ func (a *asker) exchange(ctx context.Context, s *step, r *reply) (words []string
 		}
 	}
 	if err != nil {
-		return s.readError(*r, err)
+		return s.readError(r, err)
 	}
 	return s.read(r)
 }

@@ -109,9 +109,6 @@ func (r *reply) output(codec harness.ValueCodec, words []string, refused bool) (
 // unparsable if its encoding is broken. A well-formed reply of another shape may be an error
 // reply or a missing key that the template does not expect, so its outcome is unknown.
 func (r *reply) templateError(err error) error {
-	if isRunaway(err) {
-		return err
-	}
 	reason, _, _ := strings.Cut(err.Error(), "\n") // an excerpt of the file follows
 	detail := fmt.Sprintf("the answer template failed on the reply %s: %s", corrupt.Quote(r.text()), reason)
 	badBase64 := strings.Contains(reason, "illegal base64 data") // the YAML error does not wrap its cause
