@@ -1,6 +1,7 @@
 package targets_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,6 +71,26 @@ func (r register) read(node cluster.Node, wanted func(int64) bool) {
 	})
 }
 
+// awaitFailover waits until all other nodes follow a new leader. Before that, Sentinel can still abort the failover, and
+// return to the old primary with all its writes.
+func (r register) awaitFailover(old cluster.Node) {
+	r.Await("a write that all but the old leader have", func() error {
+		*r.last++
+		if err := r.Write(r.Leader(old), "y", *r.last); err != nil {
+			return err
+		}
+		for _, node := range r.Nodes() {
+			if node == old {
+				continue
+			}
+			if _, found, err := r.Read(node, "y"); !found {
+				return cmp.Or(err, fmt.Errorf("%s has none", node))
+			}
+		}
+		return nil
+	})
+}
+
 func anyValue(int64) bool { return true }
 
 // isolatedFollower forces a stale read where any node answers reads from its own copy.
@@ -115,7 +136,7 @@ var deposedPrimary = bySteps(func(r register) {
 	primary := r.Leader()
 	r.cut(primary)
 	lost := r.write(primary)
-	r.Leader(primary)
+	r.awaitFailover(primary)
 	r.Heal()
 	r.read(primary, func(value int64) bool { return value != lost })
 })
