@@ -30,7 +30,8 @@ func registerMachine(versioned bool) machine {
 	var value, version int64
 	return func(i int64, r *rand.Rand, forgets bool) history.Operation {
 		if i == 0 || i > 0 && r.IntN(2) == 0 {
-			if version++; !forgets {
+			version++
+			if !forgets {
 				value = i
 			}
 			if versioned {
@@ -114,7 +115,8 @@ func lockMachine(fenced bool) machine {
 		switch turn++; {
 		case turn%3 == 1 || forgets:
 			turn = 1
-			if holder++; !forgets {
+			holder++
+			if !forgets {
 				token++
 			}
 			o = acknowledged(history.Acquire, "l", noValue, noValue)
@@ -249,7 +251,8 @@ func kvMachine(watched bool) machine {
 			}
 			o = acknowledged(kv.Get, "", history.JSON(fields{"key": key}), history.JSON(fields{"revision": revision, "entries": found}))
 		default:
-			if revision++; !forgets {
+			revision++
+			if !forgets {
 				entries[key] = []any{key, i, revision}
 				events = append(events, [][]any{entries[key]})
 			}

@@ -34,8 +34,8 @@ import (
 // Partitions, as the model makes them, are the result's keys, numbered from 1.
 // Several are decided at the same time, so the model's functions are called by
 // several goroutines; they must be pure. If Step panics, the verdict is
-// unknown, and names the panic. A StepContext is told when the time is over; a Step that
-// does not come back cannot be stopped.
+// unknown, and names the panic. The context of a StepContext ends with the time limit; a Step that
+// does not return cannot be stopped.
 //
 // The engine is Search, which is two searches, or Porcupine; the default is both: Porcupine
 // at once, and the searches beside it where that takes longer than a moment. What one of

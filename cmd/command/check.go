@@ -90,8 +90,9 @@ history is checked as far as it goes.`,
 			var runs []reports.Entry
 			var results []checker.Result
 			var briefs []summary.Summary
+			settings := checkSettings{foreign: foreign, claim: claim, options: options, dir: dir}
 			for i := range args {
-				run, brief, err := c.checkFirst(command, args[i:], foreign, claim, options, dir)
+				run, brief, err := c.checkFirst(command, args[i:], settings)
 				if err != nil {
 					return failureError{err}
 				}
@@ -159,10 +160,18 @@ func registerEngine(command *cobra.Command, engine *checker.Engine) {
 	group(command.Flags(), checkerFlags, "engine")
 }
 
-// checkFirst judges the first of the paths, by the claim if there is one, and tells what it found. It saves that in dir, if not empty.
-func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jepsen.Options, claim claimFlags, options checker.Options, dir string) (judged reports.Entry, brief summary.Summary, err error) {
+// checkSettings are the flags that apply to each path.
+type checkSettings struct {
+	foreign jepsen.Options
+	claim   claimFlags
+	options checker.Options
+	dir     string // for the result and a report; empty to write nothing
+}
+
+// checkFirst checks the first of the paths, and prints the details of its result.
+func (c Command) checkFirst(command *cobra.Command, paths []string, s checkSettings) (judged reports.Entry, brief summary.Summary, err error) {
 	name := inputName(paths[0])
-	loaded, err := loadLarge(command, paths[0], load.Options{Jepsen: foreign, MemoryBytes: options.Budget.MemoryBytes})
+	loaded, err := loadLarge(command, paths[0], load.Options{Jepsen: s.foreign, MemoryBytes: s.options.Budget.MemoryBytes})
 	if errors.Is(err, history.ErrMemoryLimit) {
 		judged = tooLarge(command, name, err)
 		return judged, summary.Of(judged.Run, judged.Result), nil
@@ -171,17 +180,17 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		return judged, brief, err
 	}
 	run, made := loaded.Run, loaded.Import
-	if foreign.Model == "" && c.needsTestsModel(run) {
+	if s.foreign.Model == "" && c.needsTestsModel(run) {
 		judged, brief = referToTest(command, run)
 		return judged, brief, nil
 	}
-	run.Manifest.Claim = claim.apply(run.Manifest.Claim)
+	run.Manifest.Claim = s.claim.apply(run.Manifest.Claim)
 	if run.Dir != "" {
 		if err := fileversion.CheckDir(run.Dir); err != nil {
 			return judged, brief, err
 		}
 	}
-	result, err := c.judge(command, name, run, made, jepsen.CanonicalModel(foreign.Model), options)
+	result, err := c.judge(command, name, run, made, jepsen.CanonicalModel(s.foreign.Model), s.options)
 	if err != nil {
 		return judged, brief, err
 	}
@@ -196,7 +205,7 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 		}
 	}
 	if made != nil {
-		if foreign.Initial == "" && result.Verdict == checker.Invalid {
+		if s.foreign.Initial == "" && result.Verdict == checker.Invalid {
 			made.Notes = append(made.Notes, suggestInitial(made)...)
 		}
 		notes = provenance(name, made, result)
@@ -205,13 +214,14 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, foreign jeps
 	if run.Dir != "" {
 		differing = differences(run.Dir, result)
 	}
-	if dir != "" {
-		if err := saveChecked(dir, run, result, claim.given()); err != nil {
-			return judged, brief, fmt.Errorf("--dir %s: %w", dir, err)
+	if s.dir != "" {
+		if err := saveChecked(s.dir, run, result, s.claim.given()); err != nil {
+			return judged, brief, fmt.Errorf("--dir %s: %w", s.dir, err)
 		}
 	}
 	brief = c.summarizeRun(run, result)
-	if dir == "" && run.Dir != "" && (claim.given() || !hasReportOf(run.Dir, result)) {
+	unsaved := s.dir == "" && run.Dir != ""
+	if unsaved && (s.claim.given() || !hasReportOf(run.Dir, result)) {
 		brief.Path = summary.Row{}
 		brief.Next = summary.Row{Label: "next", Text: "add --dir DIR to save this result with a report"}
 	}

@@ -369,7 +369,7 @@ func connection(address string) *goredis.Options {
 }
 
 // rejections begin the replies by which a server refuses a command that it has
-// not begun to carry out (processCommand in Redis's server.c). A script gets them only before its first write (script.c).
+// not begun to execute (processCommand in Redis's server.c). A script gets them only before its first write (script.c).
 var rejections = []string{
 	"READONLY ",   // it is a replica
 	"NOREPLICAS ", // min-replicas-to-write

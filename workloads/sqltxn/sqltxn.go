@@ -4,8 +4,8 @@
 //
 // # Which errors are definite
 //
-// A database commits only the rows that it is told to commit. So every error before COMMIT is sent is
-// definite: a serialization failure, a deadlock, a connection that breaks, a time-out. If the
+// A transaction's rows take effect only at COMMIT, so every error before that is sent is
+// definite: a serialization failure, a deadlock, a broken connection or a timeout. If the
 // [Dialect] begins no transaction, each statement takes effect at once, and its error is not definite. Of COMMIT
 // itself, only a refusal is: an SQLSTATE of class 40, "transaction rollback", such as 40001 (a
 // serialization failure; with MySQL and Galera, error 1213, a deadlock) and 40P01 (a deadlock of

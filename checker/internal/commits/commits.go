@@ -231,7 +231,9 @@ func (t *transaction) conflict() model.Candidate {
 // fault was in force, nor lately, and the answer came before any time-out was over.
 func (b *batch) needless(t *transaction) bool {
 	o := t.asked
-	if b.run.History.Untimed || o.Outcome != history.Fail || o.Error != "" || t.refusing != "" || o.Complete-o.Invoke >= LeastTimeout {
+	aborted := o.Outcome == history.Fail && o.Error == ""
+	prompt := !b.run.History.Untimed && o.Complete-o.Invoke < LeastTimeout
+	if !aborted || !prompt || t.refusing != "" {
 		return false
 	}
 	since, calm := b.calm.at(o.Complete + eve)

@@ -236,7 +236,8 @@ func (t Teller) Nowhere(o, late *history.Operation) string {
 		observed = o.Output.At(0)
 	}
 	for _, w := range cmp.Or(t.Failures, new(Failures)).of(t.Run, o.Key) {
-		if w.Invoke > o.Complete || !t.meaning(w.Kind).Updates || w.Input.Len() == 0 || w.Input.At(w.Input.Len()-1) != observed {
+		hasValue := w.Input.Len() > 0 && w.Input.At(w.Input.Len()-1) == observed
+		if w.Invoke > o.Complete || !t.meaning(w.Kind).Updates || !hasValue {
 			continue
 		}
 		failed := "had failed"

@@ -35,7 +35,8 @@ func (e *engine) checkSameEngine(ctx context.Context, kind testcontainers.Provid
 			return nil
 		}
 		return fmt.Errorf("testcontainers uses the engine at %s, and Rashomon the one at %s; set DOCKER_HOST to the former, "+
-			"or remove tc.host and provider from ~/.testcontainers.properties, %s and WithProvider", theirs.DaemonHost(), e.api.DaemonHost(), providerVariable)
+			"or remove tc.host and provider from ~/.testcontainers.properties, %s and WithProvider",
+			theirs.DaemonHost(), e.api.DaemonHost(), providerVariable)
 	})
 }
 

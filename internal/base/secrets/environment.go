@@ -6,7 +6,8 @@ import (
 )
 
 // settingEnds are further ends of the name of a variable, an option or a header. In prose they might mean something else.
-var settingEnds = strings.Fields(`_key _keys _pw _pat _salt _pass _passcode _sshpass _auth _auth_config _cred _creds _jwt _dsn _webhook _webhook_url`)
+var settingEnds = strings.Fields(`_key _keys _pw _pat _salt _pass _passcode _sshpass
+	_auth _auth_config _cred _creds _jwt _dsn _webhook _webhook_url`)
 
 // encodingEnds may follow those.
 var encodingEnds = strings.Fields(`_b64 _base64 _hex _id`)

@@ -62,7 +62,8 @@ func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.
 
 // looksForRaces reports whether a trial is the one in real time with which a simulated hunt ends. It has no seed to save.
 func (c *checkCall) looksForRaces(t spec.Trial) bool {
-	return t.World == worldrules.Netns && linked.World(t.World) != nil && t.Replay == "" && worker.IsVirtual(c.trial.World)
+	inNetns := t.World == worldrules.Netns && linked.World(t.World) != nil
+	return inNetns && t.Replay == "" && worker.IsVirtual(c.trial.World)
 }
 
 // asTest makes a node that is only a Go function start as this test, which needs no TestMain.

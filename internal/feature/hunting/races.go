@@ -48,7 +48,8 @@ func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 	}
 	binary.Env = append(binary.Env, "GOFLAGS=-race "+strings.TrimSpace(string(goflags)))
 	faults := s.extraFaults(totals, faulttext.Fault{Family: family.Pause.Name}, faulttext.Fault{Family: family.Kill.Name})
-	run, release := s.runExtra(ctx, binary, spec.Trial{World: worldrules.Netns, Nemesis: faults, Interval: time.Second, Duration: 4 * time.Second}, nil)
+	trial := spec.Trial{World: worldrules.Netns, Nemesis: faults, Interval: time.Second, Duration: 4 * time.Second}
+	run, release := s.runExtra(ctx, binary, trial, nil)
 	defer release() // It removes a temporary directory.
 	command := "GOFLAGS=-race " + run.Manifest.Command
 	for _, node := range run.Manifest.Nodes {

@@ -405,7 +405,8 @@ func (e *endpoint) release(reset bool) {
 	for _, unaccepted := range e.incoming {
 		unaccepted.close(true)
 	}
-	resets := reset || e.unread || e.isTCP() && e.options.resetsOnClose()
+	lingerIsZero := e.isTCP() && e.options.resetsOnClose()
+	resets := reset || e.unread || lingerIsZero
 	e.releasePort(resets)
 	switch {
 	case e.kind == unix.SOCK_SEQPACKET && e.peer != nil:

@@ -188,7 +188,9 @@ func (s *socket) configure(c *syscalls.Call) error {
 	case unix.SYS_GETSOCKNAME:
 		encodeAddress(c.Pointer(1), (*uint32)(c.Pointer(2)), s.family, address{s.local, s.name})
 	case unix.SYS_GETPEERNAME:
-		if !s.remote.IsValid() && s.peer == nil || s.cancelConnect != nil || s.hasEnded() {
+		hasPeer := s.remote.IsValid() || s.peer != nil
+		connecting := s.cancelConnect != nil
+		if !hasPeer || connecting || s.hasEnded() {
 			return unix.ENOTCONN
 		}
 		encodeAddress(c.Pointer(1), (*uint32)(c.Pointer(2)), s.family, address{s.remote, s.peerName})
