@@ -63,7 +63,7 @@ func (p *programs) program(place cluster.Place) (program cluster.Program) {
 	p.note(place, program)
 	p.noteSoftware(program)
 	p.redactor.AddNode(place, program)
-	if nodekind.Of(program).IsFunction() && program.Path == "" && program.Args == nil && program.Container.Image == "" && program.Image == "" { //nolint:staticcheck // The deprecated field still selects an image.
+	if nodekind.Of(program).IsFunction() && program.Path == "" && program.Args == nil && program.Container.Image == "" {
 		if !p.trial.isVirtual() { // the node is another process of this binary
 			program.Args = p.trial.Target.runs(place)
 			program.Env = slices.Concat(program.Env, testflags.Environ())

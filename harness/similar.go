@@ -67,9 +67,7 @@ func serve(t testing.TB, trial Trial, args caller.Args, assigned *caller.Assignm
 			settings.Values
 			Inspection *inspect.Plan
 		}
-		if len(order.Arguments) > 0 {
-			described.Replay = order.Arguments[len(order.Arguments)-1]
-		} else if err := json.Unmarshal(order.Trial, &described); err != nil {
+		if err := json.Unmarshal(order.Trial, &described); err != nil {
 			return checker.Result{}, err
 		}
 		varied, err := trial.vary(described.Values)

@@ -121,7 +121,6 @@ func (f *campaignFlags) register(command *cobra.Command) {
 			flags.AddFlag(flag)
 		}
 	})
-	alias(flags, "warmup", "quiet")
 }
 
 // words is a flag that may be repeated. What it is given first takes the place of the default.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -44,11 +45,11 @@ func readFlags(path string, flags *pflag.FlagSet) error {
 	}
 	given := map[string]bool{}
 	flags.Visit(func(flag *pflag.Flag) { given[flag.Name] = true })
-	keys := map[string]string{} // by flag, which may have an alias
+	keys := map[string]string{} // by flag
 	var expander expander
 	for _, entry := range top.Values {
 		name := entry.Key.GetToken().Value
-		flag := flags.Lookup(name)
+		flag := flags.Lookup(cmp.Or(renamedKeys[name], name))
 		if name == "json" {
 			return at(entry.Key.GetToken(), "--json can only be given on the command line")
 		}
@@ -70,7 +71,7 @@ func readFlags(path string, flags *pflag.FlagSet) error {
 			return at(entry.Key.GetToken(), "%s: too many combinations of options (a campaign may have %d); split the campaign", name, runner.MaxCells)
 		}
 		for _, value := range values {
-			if err := flags.Set(name, value.text); err != nil {
+			if err := flags.Set(flag.Name, value.text); err != nil {
 				if wrong, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 					err = valueError(wrong)
 				}
@@ -80,6 +81,9 @@ func readFlags(path string, flags *pflag.FlagSet) error {
 	}
 	return nil
 }
+
+// renamedKeys has the flags for the keys of stored campaign files that no flag is called any more.
+var renamedKeys = map[string]string{"quiet": "warmup", "claim": "pvc"}
 
 // A value is what a flag is given, and where that was said.
 type value struct {

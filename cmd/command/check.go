@@ -70,9 +70,6 @@ history is checked as far as it goes.`,
   NAME check runs/latest --engine porcupine --check-time 10m   # cross-check with Porcupine`),
 		Args: operands(1, math.MaxInt, "a run directory or history file, such as runs/latest"),
 		RunE: func(command *cobra.Command, args []string) error {
-			if command.Flags().Changed("model") && command.Flags().Changed("workload") {
-				return errors.New("--workload is another name for --model; use only one of them")
-			}
 			if err := cmp.Or(oneOf("engine", string(options.Engine), engines), checkForeign(foreign),
 				oneOf("model", jepsen.CanonicalModel(foreign.Model), c.models()), budget.sound(command), history.Claim{Guarantees: claim.guarantees}.Validate(), claim.resolve(c.workloads())); err != nil {
 				return err
@@ -108,9 +105,8 @@ history is checked as far as it goes.`,
 	}
 	flags := command.Flags()
 	flags.StringVar(&foreign.Model, "model", "", "`name` of the model to check against: "+strings.Join(c.models(), ", ")+" (default: the run's workload, or detected from the operations)")
-	flags.StringVar(&foreign.Model, "workload", "", "another `name` for --model")
 	flags.StringArrayVar(&claim.guarantees, "claim", nil, "check this `guarantee` instead of the target's claim, such as "+strconv.Quote(history.MonotonicReads)+"; may be repeated")
-	group(flags, checkerFlags, "model", "workload", "claim")
+	group(flags, checkerFlags, "model", "claim")
 	flags.StringVar(&dir, "dir", "", "new or empty `directory` for a copy of the run, with the new result and a report (default: write nothing)")
 	registerEngine(command, &options.Engine)
 	claim.register(command)

@@ -9,18 +9,6 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// alias makes the flag set accept old as another spelling of name. The help does not show it, and
-// Lookup, Set and Changed treat both as one flag.
-func alias(flags *pflag.FlagSet, name, old string) {
-	normalize := flags.GetNormalizeFunc()
-	flags.SetNormalizeFunc(func(flags *pflag.FlagSet, given string) pflag.NormalizedName {
-		if given == old {
-			given = name
-		}
-		return normalize(flags, given)
-	})
-}
-
 // badFlag is the error for a flag value that parses but is not allowed.
 func badFlag(name string, value any, format string, args ...any) error {
 	return fmt.Errorf("invalid --%s %v: %s", name, value, fmt.Sprintf(format, args...))

@@ -41,7 +41,6 @@ func (k *kubernetesFlags) register(command *cobra.Command) {
 	flags.IntVar(&k.job.Parallel, "pods", 0, "number of pods that run at the same time (default: all)")
 	flags.StringVar(&k.job.CPU, "cpu", "1", "CPU request of each pod, as a Kubernetes `quantity`")
 	flags.StringVar(&k.job.Memory, "memory", "2Gi", "memory request and limit of each pod, as a Kubernetes `quantity`")
-	alias(flags, "pvc", "claim")
 	group(flags, jobFlags, "kubernetes", "dry-run", "delete", "image", "pvc", "secret", "shards", "pods", "cpu", "memory")
 }
 

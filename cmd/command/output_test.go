@@ -45,8 +45,8 @@ func TestFlagHeadingsAreKnownAndDescriptionsHaveNoGoTypes(t *testing.T) {
 	visit(rashomon.rootCommand())
 }
 
-// An earlier release recorded this campaign with quiet: 500ms. Under either name of the setting,
-// it must be recognized as the same campaign with the same cells.
+// An earlier release recorded this campaign with quiet: 500ms. It must be
+// recognized as the same campaign with the same cells.
 func TestRenamedFlagKeepsTheIdentityOfACampaign(t *testing.T) {
 	testtier.Full(t, "runs the command with workers")
 	const release = "testdata/releases/c37197a"
@@ -54,7 +54,7 @@ func TestRenamedFlagKeepsTheIdentityOfACampaign(t *testing.T) {
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join(release, "campaign"))); err != nil {
 		t.Fatal(err)
 	}
-	for _, flags := range [][]string{nil, {"--warmup=500ms"}, {"--quiet=500ms"}} {
+	for _, flags := range [][]string{nil, {"--warmup=500ms"}} {
 		code, stdout, stderr := Execute(append([]string{"campaign", filepath.Join(release, "files/campaign.yaml"), "--id=nightly-1", "--dir", dir, "--json"}, flags...)...)
 		var document campaignDocument
 		if err := json.Unmarshal([]byte(stdout), &document); err != nil || code != 0 || !strings.Contains(stderr, "resuming nightly-1") {

@@ -33,9 +33,6 @@ func writeCommands(t *testing.T, m *markdown) {
 	}
 	m.block("## Shared flags")
 	writeFlagTables(m, slices.DeleteFunc(slices.Clone(flags), func(f *documentedFlag) bool { return !f.shared() }), "### %s", true)
-	m.block("## Old flag names")
-	m.block("These still work, but the help does not show them.")
-	m.table(flagAliases(t, commands))
 }
 
 // visibleCommands returns the commands that the help lists, in the order of their groups.
@@ -177,26 +174,6 @@ func writeFlagTables(m *markdown, flags []*documentedFlag, heading string, share
 		}
 		m.table(rows[group])
 	}
-}
-
-// flagAliases resolves the old flag names. They are spellings that a flag set normalizes, so
-// they cannot be enumerated.
-func flagAliases(t *testing.T, commands []*cobra.Command) [][]string {
-	rows := [][]string{{"Old name", "Current name", "Commands"}}
-	for _, old := range []string{"quiet", "most", "claim"} {
-		var current string
-		var users []string
-		for _, c := range commands {
-			if f := c.Flags().Lookup(old); f != nil && f.Name != old {
-				current, users = f.Name, append(users, commandName(c))
-			}
-		}
-		if users == nil {
-			t.Errorf("no command accepts --%s as an alias", old)
-		}
-		rows = append(rows, []string{codeSpan("--" + old), codeSpan("--" + current), strings.Join(users, ", ")})
-	}
-	return rows
 }
 
 func root() *cobra.Command {

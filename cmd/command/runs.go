@@ -70,7 +70,6 @@ func (c Command) runsCommand() *cobra.Command {
 	flags.StringVar(&filter.Campaign, "campaign", "", "only the campaign with this `id`")
 	flags.StringVar(&since, "since", "", "only trials that started within this `duration`, such as 30d")
 	flags.IntVar(&filter.Most, "limit", 0, "list at most this many trials (default: all)")
-	alias(flags, "limit", "most")
 	group(flags, filterFlags, "target", "workload", "nemesis", "world", "verdict", "anomaly", "campaign", "since", "limit")
 	flags.StringVar(&dir, "dir", "runs", "`directory` that contains campaigns.db")
 	printsResult(command, "the trials")

@@ -84,7 +84,6 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	group(flags, faultFlags, "nemesis", "replay", "interval", "waits")
 
 	flags.Var(timespan.NewFlag(&f.given.Warmup, 2*time.Second), "warmup", "how long to run the workload before the first fault")
-	alias(flags, "warmup", "quiet")
 	flags.Var(timespan.NewFlag(&f.given.Duration, duration), "duration", "how long to inject faults; if not set, a run may extend it while the schedule waits")
 	flags.Var(timespan.NewFlag(&f.given.Recovery, 3*time.Second), "recovery", "how long to run the workload after the faults are healed")
 	group(flags, phaseFlags, "warmup", "duration", "recovery")

@@ -7,7 +7,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/pool"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
@@ -21,20 +20,9 @@ func (c Command) trialCommand() *cobra.Command {
 		Args:   cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, args []string) error {
 			c.Name = args[0]
-			return worker.ServeCommand(command.Context(), c.catalog(), c.parseSpec)
+			return worker.ServeCommand(command.Context(), c.catalog())
 		},
 	}
-}
-
-// parseSpec returns the trial that the arguments of the run command describe.
-func (c Command) parseSpec(args []string) (spec.Trial, error) {
-	flags, run := trialFlags{of: c}, &cobra.Command{Use: "run"}
-	flags.register(run, runDuration)
-	flags.exceptions.register(run)
-	if err := run.ParseFlags(args); err != nil {
-		return spec.Trial{}, flagError(err)
-	}
-	return flags.asked(run, run.Flags().Args())
 }
 
 // foreground builds what runs the command's single trial.

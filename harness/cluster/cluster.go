@@ -326,13 +326,6 @@ type Program struct {
 	// the image's STOPSIGNAL or SIGTERM, and 10 s. The period's limit is 10 minutes. A Run function gets no signal.
 	StopSignal      string
 	StopGracePeriod time.Duration
-
-	// Deprecated: Use Container.Image.
-	Image string
-	// Deprecated: Use Container.Only.
-	ImageOnly bool
-	// Deprecated: Use Container.Equivalent.
-	Equivalent string
 }
 
 // A Container is what a world of containers needs to know of a program. Other worlds
@@ -436,7 +429,7 @@ func (s Spec) ProgramAt(place Place) (program Program, err error) {
 	if s.Services.HostNames && (place.World == "process" || place.World == "kubernetes") {
 		return Program{}, fmt.Errorf("the target uses host names, which nodes do not have in the %s world; use the netns, docker or sim world", place.World)
 	}
-	program = s.Program(s.Services.Apply(place)).withContainer()
+	program = s.Program(s.Services.Apply(place))
 	if err := cmp.Or(program.checkPackage(place.World), program.checkInit(), runpolicy.Validate(program.Restart, program.StopSignal, program.StopGracePeriod)); err != nil {
 		return Program{}, err
 	}

@@ -28,7 +28,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/sparse"
 )
 
-// Word is the argument that has the binary Serve.
+// Word is the argument that makes the binary call [Receive].
 const Word = "trial"
 
 // A Binary is a program that serves if its only argument is Word, or these Arguments.
@@ -114,12 +114,6 @@ func (p *Pool) startAhead() {
 	}
 }
 
-// Try carries out a trial, given the arguments of the command run: a target, and any flags
-// but --dir.
-//
-// Deprecated: Use [Pool.Send].
-func (p *Pool) Try(arguments ...string) Outcome { return p.run(Order{Arguments: arguments}) }
-
 // Send runs a trial in one of the processes. The trial is encoded as JSON; the workers of the
 // rashomon command expect a spec.Trial.
 func (p *Pool) Send(trial any) Outcome {
@@ -172,9 +166,8 @@ func (p *Pool) Close() error {
 // dismisses the worker. If the input ends without one, the process that owns the pool has died, and
 // its workers remove the room.
 type Order struct {
-	Trial     json.RawMessage `json:"trial,omitempty"` // as passed to [Pool.Send]
-	Arguments []string        `json:"arguments"`       // as passed to Pool.Try
-	Dir       string          `json:"dir"`             // the run directory
+	Trial json.RawMessage `json:"trial,omitempty"` // as passed to [Pool.Send]
+	Dir   string          `json:"dir"`             // the run directory
 }
 
 // A dismissal reads as an Order without a Dir. It becomes the cause with which a running trial is canceled.
@@ -206,22 +199,11 @@ func (a answer) write(out *os.File) error {
 // findAnswer returns the last answer in the output of a process.
 func findAnswer(output []byte) (a answer, found bool) {
 	start := bytes.LastIndex(output, []byte(answerStart))
-	if start < 0 { // earlier releases print nothing but the answer
-		found = json.Unmarshal(output, &a) == nil
-	} else {
-		found = json.NewDecoder(bytes.NewReader(output[start:])).Decode(&a) == nil
+	if start < 0 {
+		return a, false
 	}
-	return a, found
-}
-
-// Serve carries out one trial that a pool sends: try is given what Pool.Try was, and the run
-// directory. The process should then end.
-//
-// Deprecated: Use [Receive].
-func Serve(ctx context.Context, in, out *os.File, try func(ctx context.Context, arguments []string, dir string) (checker.Result, error)) error {
-	return Receive(ctx, in, out, func(ctx context.Context, order Order) (checker.Result, error) {
-		return try(ctx, order.Arguments, order.Dir)
-	})
+	err := json.NewDecoder(bytes.NewReader(output[start:])).Decode(&a)
+	return a, err == nil
 }
 
 // Receive reads one order from a pool, calls run with it and writes the result. The process should

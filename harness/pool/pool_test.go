@@ -3,6 +3,7 @@ package pool
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,7 +22,7 @@ import (
 // This binary is the one that serves, too.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == Word {
-		if err := Serve(context.Background(), os.Stdin, os.Stdout, tryAsTold); err != nil {
+		if err := Receive(context.Background(), os.Stdin, os.Stdout, tryAsTold); err != nil {
 			panic(err)
 		}
 		return
@@ -38,9 +39,9 @@ func haveAPool() {
 	if err != nil {
 		panic(err)
 	}
-	p.Try("invalid")
+	p.Send("invalid")
 	fmt.Println(p.room.Path)
-	p.Try("hang")
+	p.Send("hang")
 }
 
 func TestNothingIsLeftOfAKilledPool(t *testing.T) {
@@ -78,11 +79,15 @@ func awaitGone(t *testing.T, path string) {
 	}
 }
 
-func tryAsTold(ctx context.Context, arguments []string, dir string) (result checker.Result, err error) {
-	if err := os.WriteFile(filepath.Join(dir, "history.jsonl"), []byte("an operation\n"), 0o666); err != nil {
+func tryAsTold(ctx context.Context, order Order) (result checker.Result, err error) {
+	var told string
+	if err := json.Unmarshal(order.Trial, &told); err != nil {
 		return result, err
 	}
-	switch arguments[0] {
+	if err := os.WriteFile(filepath.Join(order.Dir, "history.jsonl"), []byte("an operation\n"), 0o666); err != nil {
+		return result, err
+	}
+	switch told {
 	case "invalid":
 		result.Verdict = checker.Invalid
 		return result, nil
@@ -116,12 +121,12 @@ func TestTrialsHaveProcessesOfTheirOwn(t *testing.T) {
 	var trials sync.WaitGroup
 	for range 3 {
 		trials.Go(func() {
-			if out := p.Try("invalid"); out.Err != nil || out.Result.Verdict != checker.Invalid {
+			if out := p.Send("invalid"); out.Err != nil || out.Result.Verdict != checker.Invalid {
 				t.Errorf("got %v, %v", out.Result.Verdict, out.Err)
 			}
 		})
 		trials.Go(func() {
-			if out := p.Try("fail"); out.Err == nil || out.Err.Error() != "no such target" {
+			if out := p.Send("fail"); out.Err == nil || out.Err.Error() != "no such target" {
 				t.Errorf("got %v", out.Err)
 			}
 		})
@@ -131,7 +136,7 @@ func TestTrialsHaveProcessesOfTheirOwn(t *testing.T) {
 
 func TestADeathIsAnOutcomeAndItsHistoryIsKept(t *testing.T) {
 	p := newPool(t, t.Context(), time.Minute)
-	out := p.Try("panic")
+	out := p.Send("panic")
 	death, ok := errors.AsType[*Death](out.Err)
 	if !ok || death.Words != "panic: the node's log has a hole" || death.Status != "exit status 2" {
 		t.Fatalf("got %#v", out.Err)
@@ -153,7 +158,7 @@ func TestATrialThatDoesNotEndIsGivenUp(t *testing.T) {
 	testtier.RealTime(t, "waits for a time limit")
 	t.Parallel()
 	for limit := time.Second; ; limit *= 2 {
-		out := newPool(t, t.Context(), limit).Try("hang")
+		out := newPool(t, t.Context(), limit).Send("hang")
 		death, ok := errors.AsType[*Death](out.Err)
 		if ok && death.Words == "" && limit < time.Minute {
 			continue // it had not begun yet, and so its runtime told nothing
@@ -174,10 +179,10 @@ func TestWhatRunsEndsWithThePool(t *testing.T) {
 		}
 		cancel()
 	}()
-	if out := p.Try("hang"); !errors.Is(out.Err, context.Canceled) {
+	if out := p.Send("hang"); !errors.Is(out.Err, context.Canceled) {
 		t.Errorf("got %v", out.Err)
 	}
-	if out := p.Try("invalid"); !errors.Is(out.Err, context.Canceled) {
+	if out := p.Send("invalid"); !errors.Is(out.Err, context.Canceled) {
 		t.Errorf("afterwards, got %v", out.Err)
 	}
 }
@@ -188,7 +193,7 @@ func TestABinaryThatIsNotThereIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	if out := p.Try("invalid"); out.Err == nil || !strings.Contains(out.Err.Error(), "/nowhere") {
+	if out := p.Send("invalid"); out.Err == nil || !strings.Contains(out.Err.Error(), "/nowhere") {
 		t.Errorf("got %v", out.Err)
 	}
 }

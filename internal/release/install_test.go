@@ -152,7 +152,7 @@ func checkInstalled(t *testing.T, binary, version string, env []string) {
 		cache, err := os.UserCacheDir()
 		must(t, err)
 		run(t, dir, append(env, "XDG_CACHE_HOME="+cache), binary, "run", "raft", "--world=docker", "--nodes=1", "--nemesis=none",
-			"--quiet=500ms", "--duration=1s", "--recovery=500ms", "--timeout=5s", "--dir=docker")
+			"--warmup=500ms", "--duration=1s", "--recovery=500ms", "--timeout=5s", "--dir=docker")
 		if !strings.Contains(read(t, dir, "docker", "history.jsonl"), `"ok"`) {
 			t.Error("no operation succeeded")
 		}

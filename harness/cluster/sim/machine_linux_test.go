@@ -4,8 +4,6 @@ package sim
 
 import (
 	"context"
-	"crypto/x509"
-	"net"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -100,22 +98,6 @@ func TestPositionIndependentProgramRepeats(t *testing.T) {
 	if first, second := address(), address(); first != second || len(first) < len("0x100000000") {
 		t.Errorf("the global was at %s, and then at %s", first, second)
 	}
-}
-
-// Configurations and certificates for earlier releases name the hosts' loopback addresses.
-func TestMainKeepsLoopbackAliases(t *testing.T) {
-	onNode(t, func() error {
-		listener, err := net.Listen("tcp", "10.77.0.1:9000")
-		if err != nil {
-			return err
-		}
-		go greetOnce(listener)
-		certificate := x509.Certificate{IPAddresses: []net.IP{{127, 77, 0, 1}}}
-		if certificate.VerifyHostname("10.77.0.1") != nil || certificate.VerifyHostname("10.77.0.2") == nil {
-			t.Error("a certificate for the alias is not valid for exactly its host")
-		}
-		return wantGreeting(orPanic(net.Dial("tcp", "127.77.0.1:9000")))
-	})
 }
 
 // The descriptor is invalid, so nothing is sent even if the call reaches the kernel.

@@ -155,7 +155,7 @@ func (made *Import) openBank(c *conversion, o Options) error {
 	if err != nil {
 		return err
 	}
-	made.Accounts, made.Bank, made.Balance, c.functions = bank.names(), bank.known, o.commonBalance(), bank.functions()
+	made.Accounts, made.Bank, c.functions = bank.names(), bank.known, bank.functions()
 	return nil
 }
 

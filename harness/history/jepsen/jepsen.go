@@ -138,11 +138,6 @@ type Import struct {
 	// MissingPolls reports that a successful :poll has no result, not even an empty one. It is
 	// read as empty. Maelstrom writes its final polls that way to history.edn, but not to history.txt.
 	MissingPolls bool
-	// Balance is the initial balance of every account if Options.Initial is an integer,
-	// and otherwise 0.
-	//
-	// Deprecated: Use Bank.
-	Balance int64
 }
 
 // A Bank is what is known of a bank beforehand.

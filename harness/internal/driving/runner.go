@@ -213,9 +213,6 @@ func (r *Runner) Play(ctx context.Context, d *drivers.Driver) {
 
 // Health returns the plan's health check of a node, or nil.
 func (r *Runner) Health(node cluster.Node) func(context.Context) error {
-	if r.plan.Recovered != nil && r.plan.Load == nil {
-		return r.plan.Recovered
-	}
 	return r.plan.Health[node]
 }
 

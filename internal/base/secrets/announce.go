@@ -7,8 +7,7 @@ import (
 	"strings"
 )
 
-// announcement begins the line by which a worker process passes a secret to its parent. The parents of earlier releases
-// drop lines with this prefix.
+// announcement begins the line by which a worker process passes a secret to its parent.
 const announcement = "\nrashomon-worker: mask "
 
 // Announcing returns an empty Set that writes each secret to out when it learns it. Out must be a pipe to the parent

@@ -40,8 +40,6 @@ type Plan struct {
 	Width int
 	// Health has the health checks of some nodes, for which the check waits.
 	Health map[cluster.Node]func(context.Context) error
-	// Recovered, if not nil, is the health check of every node in a plan without a Load. Release 0.6.0 has exposed it.
-	Recovered func(context.Context) error
 	// Check runs last, if all other runs have ended by themselves. If Interrupts is set, they are killed instead.
 	Check      *Driver
 	Interrupts bool

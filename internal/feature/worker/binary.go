@@ -205,9 +205,6 @@ func Test(ctx context.Context, call caller.Call, packageDir string, virtual bool
 		return binary, remove, err
 	}
 	binary = pool.Binary{Path: filepath.Join(dir, "test"), Arguments: call.Arguments(), Dir: packageDir, Env: []string{assignment}}
-	if call.Hunt { // for a test whose module still requires Rashomon 0.3.0
-		binary.Env = append(binary.Env, fmt.Sprint("RASHOMON_HUNT_CALL=", call.Call))
-	}
 	build := gocommand.New(ctx, "go", append(os.Environ(), "GOTMPDIR="+dir), append([]string{"test", "-c", "-vet=off", "-o", binary.Path}, call.BuildFlags()...)...)
 	build.Dir = packageDir
 	if virtual {

@@ -41,9 +41,8 @@ type Runner struct {
 }
 
 // ServeCommand runs the one trial or examination that a pool sends on standard input. The process should then exit.
-// Parse converts the arguments of the deprecated [pool.Pool.Try]; it may be nil.
-func ServeCommand(ctx context.Context, catalog spec.Catalog, parse func(arguments []string) (spec.Trial, error)) error {
-	_, err := serve(ctx, parse, func(ctx context.Context, described order, dir string) (checker.Result, error) {
+func ServeCommand(ctx context.Context, catalog spec.Catalog) error {
+	_, err := serve(ctx, func(ctx context.Context, described order, dir string) (checker.Result, error) {
 		if described.Examine {
 			return checker.Result{}, serveExamination(ctx, catalog, described.Trial, dir)
 		}
@@ -55,7 +54,7 @@ func ServeCommand(ctx context.Context, catalog spec.Catalog, parse func(argument
 // ServeTest runs the one trial that a pool sends to a test binary. It ends the test instead of returning.
 func ServeTest(t testing.TB, runner Runner) {
 	end := testlog.Begin(t)
-	passed, err := serve(t.Context(), nil, runner.run)
+	passed, err := serve(t.Context(), runner.run)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,13 +62,13 @@ func ServeTest(t testing.TB, runner Runner) {
 }
 
 // serve reports whether the trial has passed, or none was sent.
-func serve(ctx context.Context, parse func([]string) (spec.Trial, error), run func(context.Context, order, string) (checker.Result, error)) (passed bool, err error) {
+func serve(ctx context.Context, run func(context.Context, order, string) (checker.Result, error)) (passed bool, err error) {
 	passed = true
 	err = pool.Receive(ctx, os.Stdin, os.Stdout, func(ctx context.Context, sent pool.Order) (checker.Result, error) {
 		passed = false
-		described, err := decode(sent, parse)
-		if err != nil {
-			return checker.Result{}, err
+		var described order
+		if err := json.Unmarshal(sent.Trial, &described); err != nil {
+			return checker.Result{}, fmt.Errorf("decode the trial: %w", err)
 		}
 		result, err := run(ctx, described, sent.Dir)
 		passed = err == nil && result.AsClaimed == checker.AsClaimed
@@ -132,25 +131,11 @@ func Main(resolve Resolver) {
 	if !IsWorker() {
 		return
 	}
-	if _, err := serve(context.Background(), nil, Runner{Resolve: resolve}.run); err != nil {
+	if _, err := serve(context.Background(), Runner{Resolve: resolve}.run); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 	os.Exit(0)
-}
-
-func decode(sent pool.Order, parse func([]string) (spec.Trial, error)) (decoded order, err error) {
-	switch {
-	case sent.Trial != nil:
-		if err := json.Unmarshal(sent.Trial, &decoded); err != nil {
-			return decoded, fmt.Errorf("decode the trial: %w", err)
-		}
-		return decoded, nil
-	case parse == nil:
-		return decoded, errors.New("this worker accepts a spec.Trial, not command-line arguments")
-	}
-	decoded.Trial, err = parse(sent.Arguments)
-	return decoded, err
 }
 
 // Limit returns how long a worker may take for the trial, in real time and including the check.

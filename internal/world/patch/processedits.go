@@ -50,7 +50,6 @@ var systemEdits = []edit{
 	prologue("net/lookup.go", "func (r *Resolver) lookupIPAddr(ctx context.Context, network, host string) ([]IPAddr, error)", "if err := simResolve(&host); err != nil { return nil, err }"),
 	// Virtual time starts in the year 2000, before the user's certificates were issued.
 	{"crypto/x509/verify.go", "if now.Before(c.NotBefore) {", "if now.Before(c.NotBefore) && simIdentity() == nil {"},
-	{"crypto/x509/verify.go", "if ip.Equal(candidate) {", "if ip.Equal(candidate) || simSameHost(ip, candidate) {"},
 	// FIPS 140 mode takes its entropy from the jitter of a clock.
 	prologue("crypto/internal/entropy/v1.0.0/entropy.go", "func Seed(memory *ScratchBuffer) ([48]byte, error)", "if seed := [48]byte{}; simEntropy(seed[:]) { return seed, nil }"),
 	prologue("syscall/exec_unix.go", "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error)", `if simEscape("started the child process " + argv0) { return 0, EPERM }`),

@@ -34,8 +34,6 @@ func TestUnknownReleaseIsRefused(t *testing.T) {
 	wantUnsupported(t, Check(t.Context(), dir))
 	_, err := ForHarness(t.Context(), dir)
 	wantUnsupported(t, err)
-	_, err = Flags(t.Context(), dir)
-	wantUnsupported(t, err)
 }
 
 func TestInstalledReleaseTakesItsPlace(t *testing.T) {

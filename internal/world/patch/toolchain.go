@@ -44,22 +44,6 @@ func ForHarness(ctx context.Context, dir string) (Toolchain, error) {
 	return selected.prepare()
 }
 
-// Flags is like [ForHarness], but fails if the flags alone would not apply the overlay.
-func Flags(ctx context.Context, dir string) ([]string, error) {
-	selected, err := selectedIn(ctx, dir)
-	if err != nil {
-		return nil, err
-	}
-	if unsupported := selected.check(); unsupported != nil {
-		return nil, unsupported
-	}
-	if selected.inModuleCache() {
-		return nil, fmt.Errorf("%s is in the module cache, where flags alone cannot change its runtime; use overlay.Prepare", selected.GOVERSION)
-	}
-	toolchain, err := selected.prepare()
-	return toolchain.Flags, err
-}
-
 // inModuleCache reports whether the go command downloaded this toolchain. Like the go command's
 // own check, it compares paths without resolving symbolic links.
 func (env goEnv) inModuleCache() bool {

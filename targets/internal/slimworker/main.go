@@ -39,7 +39,7 @@ func serve(program string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	context.AfterFunc(ctx, func() { signal.Reset(os.Interrupt) })
-	return worker.ServeCommand(ctx, spec.Catalog{Program: program, Target: target}, nil)
+	return worker.ServeCommand(ctx, spec.Catalog{Program: program, Target: target})
 }
 
 func builtIn(name string) (harness.Target, error) { return harness.ParseTarget(systems, name) }

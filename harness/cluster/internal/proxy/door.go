@@ -46,19 +46,6 @@ func (n *Network) Door(way cluster.Link, address, destination string) *Door {
 	return &Door{proxy: p, address: address, probe: probe, power: back.sender, forget: func() {}}
 }
 
-// Via is like Through, with a probe that connects to the destination.
-//
-// Deprecated: Use Through. Via remains because a released type leads to it.
-func (d *Door) Via(connect, probe Dialer) *Door {
-	return d.Through(connect, func(ctx context.Context) error {
-		conn, err := probe(ctx, d.proxy.destination)
-		if err == nil {
-			conn.Close()
-		}
-		return err
-	})
-}
-
 // Through makes the door reach its destination with connect, and check whether that accepts connections
 // with probe. It must be called before Open.
 func (d *Door) Through(connect Dialer, probe Probe) *Door {

@@ -143,12 +143,3 @@ func Binary(ctx context.Context, command string, progress func(string)) (string,
 		Go: toolchain.Go, Env: append(toolchain.Env, "GOTOOLCHAIN=local"), Flags: toolchain.Flags,
 	}, progress)
 }
-
-// Flags are those with which the toolchain of a module compiles programs that repeat: of go
-// build, go run and go test. In is a directory of the module.
-//
-// Deprecated: Use [Prepare]. Flags alone cannot apply the overlay to a toolchain in the module
-// cache, so Flags returns an error for such a toolchain.
-func Flags(ctx context.Context, in string) ([]string, error) {
-	return patch.Flags(ctx, in)
-}

@@ -42,9 +42,6 @@ func decodeAddress(raw []byte) (netip.AddrPort, error) {
 	default:
 		return netip.AddrPort{}, unix.EAFNOSUPPORT
 	}
-	if aliases.Contains(address) {
-		address = Address(int(address.As4()[3]))
-	}
 	return netip.AddrPortFrom(address, binary.BigEndian.Uint16(raw[2:])), nil
 }
 

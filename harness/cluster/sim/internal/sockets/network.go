@@ -70,8 +70,6 @@ var (
 	// Hosts have private addresses, because many servers refuse to advertise a loopback one. The patched runtime keeps
 	// real sockets from reaching them.
 	subnet = netip.MustParsePrefix("10.77.0.0/24")
-	// aliases are the hosts' addresses in releases up to 0.3.0, which users' configurations and certificates may name.
-	aliases = netip.MustParsePrefix("127.77.0.0/24")
 )
 
 // gatewayNumber is the last byte of the address of the default route, at which nothing answers.

@@ -1,6 +1,0 @@
-package targets
-
-import "github.com/rashomon-io/rashomon/harness"
-
-// Deprecated: Use [harness.System].
-type System = harness.System
