@@ -40,7 +40,7 @@ func (t *trialPlan) validateAge() error {
 	case t.Age > 0 && !t.policy.SurvivesRestart():
 		return errors.New("trial: a cluster cannot be aged if its data survives nothing")
 	case t.Age > 0 && t.args.Aging.Disks == "":
-		return errors.New("trial: a cluster is aged in a process of its own, so an age needs the command run or hunt, or package hunt")
+		return errors.New("trial: a cluster is aged in a process of its own, so an age needs the command run or hunt, or package rashomontest")
 	}
 	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
@@ -49,10 +48,8 @@ func (r *run) assemble() {
 
 	r.prober = &probing.Prober{
 		Members: r.members, Guard: r.guard, Now: r.recorder.Now, Dir: r.files, Sampler: r.sampler, Timeout: r.waits.recovery,
-		AtMost: func(wait time.Duration) time.Duration {
-			return r.waits.limits().AtMost(t.args.Inspection.CatchUpLimit(wait), limits.ForCheck)
-		},
-		List: target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Tally: r.tally, Driven: target.Drivers != nil,
+		AtMost: t.args.Inspection.CatchUpLimit,
+		List:   target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Tally: r.tally, Driven: target.Drivers != nil,
 	}
 	if target.ReplicatedLog.Read != nil && !t.isShared() {
 		r.prober.ReadLog = r.evidence.ReadLog
@@ -99,8 +96,7 @@ func (r *run) assembleLoad(sessions []*clientload.Session) {
 		config.KeyPrefix = aging.KeyPrefix
 	}
 	r.load = clientload.New(config, sessions)
-	_, steps := t.Nemesis.(scenario)
-	onlySteps := steps && !t.hasClients() && t.Rate < 0
+	onlySteps := t.faults.scenario != nil && !t.hasClients() && t.Rate < 0
 	if t.isUnloaded() || onlySteps {
 		r.load.Describe = func() string { return "no load" }
 	} else if !t.hasClients() {

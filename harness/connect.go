@@ -28,7 +28,7 @@ func (c *clients) connectAll(ctx context.Context, home func(worker int) cluster.
 	if !c.connects {
 		return sessions
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.trial.limits().AtMost(c.trial.startTimeout(), c.trial.Quiet+c.trial.Duration+c.trial.afterFaults()))
+	ctx, cancel := context.WithTimeout(ctx, c.trial.startTimeout())
 	defer cancel()
 	group, ctx := errgroup.WithContext(ctx) // after one failure, the others are likely to fail as slowly
 	group.SetLimit(runtime.GOMAXPROCS(0))

@@ -50,11 +50,11 @@ func (t *resolver) resolveDrivers() error {
 		return nil
 	case t.Target.Drivers == nil:
 		return fmt.Errorf("trial: %s has no drivers; add them, or choose another workload", t.Target)
-	case t.isUnloaded() && (t.Concurrency > 1 || t.Operations > 0 || t.hasCases()):
+	case t.isUnloaded() && (t.Concurrency > 1 || t.Operations > 0 || t.faults.hasCases):
 		return fmt.Errorf("trial: numbers of clients or operations, and comparisons, need a client, but %s runs without one", t.Target)
 	case t.Concurrency > 1 || t.Operations > 0:
 		return errors.New("trial: the numbers of clients and of operations do not apply to drivers; to run loads side by side, set the load's parallel")
-	case t.hasCases():
+	case t.faults.hasCases:
 		return fmt.Errorf("trial: a comparison measures single operations, so %s needs a client besides its drivers", t.Target)
 	}
 	t.Concurrency = 1

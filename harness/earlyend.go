@@ -6,12 +6,11 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
-// An earlyEnd ends the quiet and faults phases before their time: at the test's deadline, when most nodes have
+// An earlyEnd ends the quiet and faults phases before their time: when most nodes have
 // crashed, or at the first violation of a trial that fails fast.
 type earlyEnd struct {
 	clean  context.Context // ends for one of those reasons, or with the trial
@@ -24,11 +23,6 @@ func (d *deployment) watchForEarlyEnd(ctx context.Context, recorder *recording.R
 	t := d.trial
 	clean, end := context.WithCancelCause(ctx)
 	e := &earlyEnd{clean: clean, stops: []func(){func() { end(nil) }}}
-	if deadline := t.args.Deadline; !deadline.IsZero() {
-		var cancel context.CancelFunc
-		e.clean, cancel = context.WithDeadlineCause(clean, deadline.Add(-t.afterFaults()), limits.ErrOutOfTime)
-		e.stops = append(e.stops, cancel)
-	}
 	if !t.isVirtual() {
 		e.stops = append(e.stops, concurrently.Start(ctx, func(ctx context.Context) {
 			if awaitCollapse(ctx, d.watch.recent, d.members, t.partialCheck()) {

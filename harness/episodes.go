@@ -12,22 +12,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/guests"
 	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
-	"github.com/rashomon-io/rashomon/internal/record/requested"
 )
 
 var errEpisodesEnded = errors.New("the episodes have ended")
 
 // hasEpisodes reports whether the nemesis directs the load with cues.
-func (t *trialPlan) hasEpisodes() bool {
-	schedule, ok := t.Nemesis.(interface{ Requested() requested.Faults })
-	return ok && schedule.Requested().Episodes > 0
-}
-
-// replaysCues reports whether the nemesis repeats the cues of an earlier run.
-func (t *trialPlan) replaysCues() bool {
-	replay, ok := t.Nemesis.(interface{ Requested() requested.Faults })
-	return ok && replay.Requested().Cues
-}
+func (t *trialPlan) hasEpisodes() bool { return t.faults.requested.Episodes > 0 }
 
 // An episodeLoad follows the cues of episodes, or those that an ordinary schedule borrows from them.
 type episodeLoad struct {
@@ -51,7 +41,7 @@ func newEpisodeLoad(w *workers) *episodeLoad {
 	if heartbeat != nil {
 		e.cued = cmp.Or(t.cuedReplay(), t.cuedSchedule(deletes && heartbeat.Registers))
 	}
-	if e.ofSchedule && e.cued == nil && !t.replaysCues() {
+	if e.ofSchedule && e.cued == nil && !t.faults.requested.Cues {
 		return nil
 	}
 	if heartbeat == nil { // as in a replay of recorded operations

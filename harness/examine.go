@@ -18,7 +18,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
 	"github.com/rashomon-io/rashomon/internal/record/kvop"
@@ -83,7 +82,6 @@ const (
 // Nemesis and load do not matter. An error means that there was nothing to look at: the cluster
 // did not start, or clients serve none of the workloads. The nodes' logs are in trial.Dir.
 func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Examination, err error) {
-	ctx, args := caller.TakeArgs(ctx)
 	trial.Workload, trial.Nemesis = nil, nil
 	var lacks error
 	for _, workload := range workloads {
@@ -105,7 +103,7 @@ func Examine(ctx context.Context, trial Trial, workloads []Sampler) (found Exami
 		return found, fmt.Errorf("invalid claim for %s: %w", trial.Target, err)
 	}
 	trial.Target.Claim = claim.For(trial.Workload.Name())
-	plan, err := resolve(ctx, trial, args)
+	plan, err := resolve(ctx, trial)
 	if err != nil {
 		return found, err
 	}

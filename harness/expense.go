@@ -10,7 +10,7 @@ import (
 // sparesOperations reports whether the trial avoids operations that are unlikely to show anything. That pays where
 // the simulation traces every system call, but would bias the figures of a comparison.
 func (d *deployment) sparesOperations() bool {
-	return d.programs.traced.Load() && !d.trial.hasCases() && d.trial.hasClients()
+	return d.programs.traced.Load() && !d.trial.faults.hasCases && d.trial.hasClients()
 }
 
 // focusesLoad reports whether the load is concentrated around the faults. It stays even if a rate or a number

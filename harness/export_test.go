@@ -5,12 +5,11 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 )
 
 // RunAndDescribePlan is like Run, and also returns all fields of the plan, before and after the run.
 func RunAndDescribePlan(ctx context.Context, trial Trial) (run *history.Run, before, after string, err error) {
-	plan, err := resolve(ctx, trial, caller.Args{})
+	plan, err := resolve(ctx, trial)
 	if err != nil {
 		return nil, "", "", err
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 )
 
 // A bypassed error ends a trial's first attempt, so that it can start over in its Fallback.
@@ -74,8 +73,7 @@ func ChooseWorld(ctx context.Context, trial Trial) (cluster.World, error) {
 	if trial.Fallback == nil {
 		return trial.World, nil
 	}
-	ctx, args := caller.TakeArgs(ctx)
-	plan, err := resolve(ctx, trial, args)
+	plan, err := resolve(ctx, trial)
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/record/cases"
@@ -96,9 +95,6 @@ func (p *faultsPhase) await(ctx context.Context, began time.Duration) {
 
 // end reports why the phase has ended early, if it has, and heals the faults.
 func (p *faultsPhase) end(ctx, clean context.Context, heal func() error) error {
-	if errors.Is(context.Cause(clean), limits.ErrOutOfTime) && ctx.Err() == nil {
-		p.course.logf("stopping the workload early at %.1f s: %v", p.course.now().Seconds(), limits.ErrOutOfTime)
-	}
 	if violation, ok := errors.AsType[violated](context.Cause(clean)); ok {
 		p.keepData(ctx, violation)
 	}

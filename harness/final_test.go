@@ -129,7 +129,8 @@ func runLateWith(t *testing.T, args caller.Args, workload harness.Workload, visi
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s := &lateSystem{visible: visible, began: time.Now(), updates: map[string][]lateUpdate{}, taken: map[string]int{}}
-		recorded, result = runIn(caller.WithArgs(t.Context(), args), t, &store{}, func(trial *harness.Trial) {
+		recorded, result = runIn(t.Context(), t, &store{}, func(trial *harness.Trial) {
+			*caller.Of(trial) = args
 			trial.Workload, trial.Rate, trial.Duration = workload, 100, time.Second
 			trial.Target.Lacks = []history.Kind{history.CompareAndSet}
 			trial.Target.Open = func(_ context.Context, _ cluster.Cluster, node cluster.Node) (harness.Client, error) {

@@ -18,9 +18,7 @@ import (
 // restartsAtEnd reports whether the system must keep its data when all nodes are killed: the claim lets
 // no data vanish, and the nemesis may kill them all or the cluster has started from old disks.
 func (t *trialPlan) restartsAtEnd() bool {
-	schedule, ok := t.Nemesis.(interface{ KillsAll(nodes int) bool })
-	killsAll := ok && schedule.KillsAll(t.Nodes)
-	isDue := killsAll || t.Age > 0 || t.replay.restarts
+	isDue := t.faults.killsAll || t.Age > 0 || t.replay.restarts
 	keepsData := !t.limits().AllowsLoss() || t.policy.LimitsLoss()
 	return isDue && keepsData && t.policy.SurvivesRestart() && t.args.Inspection.KeepsRestart()
 }

@@ -6,7 +6,7 @@
 //
 // A [Trial] runs a [Target], the system under test, in a cluster.World. Its [Workload] generates the clients'
 // operations and checks them, and its [Nemesis] injects the faults. [Run] runs a trial and returns the recorded
-// history with the checker's result. [Check] does the same in a test, and fails the test unless the trial passes.
+// history with the checker's result. In a test, pass the trial to package rashomontest instead.
 //
 // # Goroutines and time
 //
@@ -29,12 +29,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
 )
 
 // A Trial is one run of one target × workload × nemesis × seed. Its zero
-// fields mean the target's Defaults, or else the defaults named below.
+// fields mean the target's Defaults, or else those of [Parameters].
 type Trial struct {
 	Target   Target
 	Workload Workload
@@ -44,41 +45,9 @@ type Trial struct {
 	// its nodes turn out to connect to each other past World's links.
 	Fallback cluster.World
 
-	Nodes       int           // default 5, at most MaxNodes
-	Concurrency int           // clients, spread evenly over the nodes that serve; default 4 a node, and 4 observers for most built-in workloads
-	Rate        float64       // operations per second, of all clients together, of a system that answers at once (see Rate); default 600, or less if the system answers slowly; negative for as fast as they can
-	Quiet       time.Duration // load before the faults; default 2 s
-	Duration    time.Duration // of the faults phase; default 20 s plus the waits of a paced schedule (see Stage.Pace)
-	Operations  int           // if positive, also ends quiet and faults phases after so many
-	Recovery    time.Duration // load after the faults are healed; default 3 s
-	Timeout     time.Duration // of one client call; by default derived from the quiet phase, and at least 250 ms
-	Seed        uint64        // default: drawn at random, and printed
-	// ValueSize, if not 0, makes clients store each integer as a self-checking payload of this
-	// many bytes, from MinValueSize to MaxValueSize. The client must be a PayloadClient.
-	// Large values lower the default Rate.
-	ValueSize int
-	// Deletes is the percentage of updates, at most 50, that delete a key or remove an element
-	// from a set; -1 means none, except in the kv workload. By default there are a few if the
-	// client can delete, and a hunt varies it by seed.
-	Deletes int
-	// Settings are values for the target's Settings, by name. The others have their defaults.
-	Settings map[string]string
-	// SyncTime is the typical duration of an fsync in a deterministic simulation; default
-	// DefaultSyncTime. Other worlds ignore it.
-	SyncTime time.Duration
-	// Age, if positive, starts the nodes from the disks of a cluster that has stored this many writes of ValueSize.
-	// The last of three or more nodes has missed them, and starts with the faults. The nodes must be a Go package
-	// in simulation, and the trial must be run by package hunt or the command, which age the cluster first.
-	Age int
-	// Timeouts limit the waits for the system to start, fail over and recover.
-	Timeouts Timeouts
-	// Waits, if not nil, pace the schedule in place of the system's behavior, to repeat an earlier run.
-	Waits []history.Wait
-	// FailFast stops the load at the first violation and keeps copies of the
-	// nodes' data in Dir; recovery and final reads follow. The Workload must be
-	// a Streamer.
-	FailFast bool
-	Options  checker.Options
+	Parameters
+	Seed    uint64 // default: drawn at random, and printed
+	Options checker.Options
 
 	// WorkloadFile is the absolute path of the file that describes the Workload, if one does: a replay needs it.
 	WorkloadFile string
@@ -102,7 +71,10 @@ type Trial struct {
 	Pack bool
 
 	replay replaySource // set by Replay and Rerun
+	callerHolder
 }
+
+type callerHolder = caller.Holder
 
 // The bounds of a trial.
 const (
@@ -187,12 +159,8 @@ type Target struct {
 	// Elected, or the one whose Probe says that it leads. Without any of these, they hit a random
 	// node, and say so.
 	Leader func(context.Context, cluster.Cluster) (cluster.Node, error)
-	// Leaders, if not nil, returns every node that claims to lead. A system with several shards needs
-	// it besides Leader, so that the leader of another shard is not taken for a new one. It may be
-	// called concurrently with Leader.
-	Leaders func(context.Context, cluster.Cluster) ([]cluster.Node, error)
-	// Leaderships, if not nil, returns every node's claim to lead a shard, and replaces Leaders.
-	// Set it if a node may lead several shards, as in a system with many Raft groups. If Leader is
+	// Leaderships, if not nil, returns every node's claim to lead a shard. A system with several shards needs it, so
+	// that the leader of another shard is not taken for a new one. It may be called concurrently with Leader. If Leader is
 	// nil, faults aim at the leader of a random shard.
 	Leaderships func(context.Context, cluster.Cluster) ([]Leadership, error)
 	// NoFailover declares that no node takes over from another: the system has no leader, or a fixed

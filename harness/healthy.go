@@ -11,7 +11,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -62,7 +61,7 @@ func (h healthyPhase) run(ctx context.Context) {
 		wait := cmp.Or(h.trial.Timeouts.Settle, blindWait)
 		h.trial.tell("waiting %v for the system to settle before the healthy phase …", wait)
 		wait = max(wait, h.untilFaultsFade())
-		inTime = h.hasTime(wait) && concurrently.Sleep(ctx, wait)
+		inTime = concurrently.Sleep(ctx, wait)
 	}
 	if !inTime {
 		return
@@ -94,11 +93,6 @@ func (h healthyPhase) untilFaultsFade() time.Duration {
 	return faded - h.load.Recorder.Now()
 }
 
-// hasTime reports whether the trial has time for the phase after a wait.
-func (h healthyPhase) hasTime(wait time.Duration) bool {
-	return h.waits.limits().Fits(wait, healthyLength+limits.ForFinalReads)
-}
-
 // awaitAgreement waits until the nodes return the same data twice in a row. An old primary that has
 // not stepped down, or a replica that has not caught up, does not. It describes a wait that was in vain.
 func (h healthyPhase) awaitAgreement(ctx context.Context) (unsettled string, inTime bool) {
@@ -123,7 +117,7 @@ func (h healthyPhase) awaitAgreement(ctx context.Context) (unsettled string, inT
 		if agrees {
 			pause = max(agreementPause, min(h.untilFaultsFade(), limit-waited))
 		}
-		if !h.hasTime(pause) || !h.load.Watch(ctx, h.watched(disputed), pause) {
+		if !h.load.Watch(ctx, h.watched(disputed), pause) {
 			return "", false
 		}
 	}
@@ -132,7 +126,7 @@ func (h healthyPhase) awaitAgreement(ctx context.Context) (unsettled string, inT
 // survey issues the final reads, and reports whether some were answered and equal reads had equal answers. It also
 // returns the reads whose answers differed.
 func (h healthyPhase) survey(ctx context.Context) (agrees bool, disputed []history.Operation) {
-	ctx, cancel := context.WithTimeout(ctx, h.waits.limits().AtMost(h.waits.limits().Final, limits.ForFinalReads))
+	ctx, cancel := context.WithTimeout(ctx, h.waits.limits().Final)
 	defer cancel()
 	type question struct{ key, input string }
 	answers, differs := map[question]string{}, map[question]bool{}

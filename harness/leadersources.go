@@ -53,13 +53,9 @@ func (l targetLeaders) ask(ctx context.Context, aim bool) (answer leaderAnswer, 
 }
 
 func (l targetLeaders) listClaims(ctx context.Context) (claims []pacing.Leadership, err error) {
-	defer l.guard.Recover("the target's Leaders", &err)
-	if l.target.Leaderships != nil {
-		all, err := l.target.Leaderships(ctx, l.cluster)
-		return xslices.Map(all, func(claim Leadership) pacing.Leadership { return pacing.Leadership(claim) }), err
-	}
-	nodes, err := l.target.Leaders(ctx, l.cluster)
-	return xslices.Map(nodes, func(node cluster.Node) pacing.Leadership { return pacing.Leadership{Node: node} }), err
+	defer l.guard.Recover("the target's Leaderships", &err)
+	all, err := l.target.Leaderships(ctx, l.cluster)
+	return xslices.Map(all, func(claim Leadership) pacing.Leadership { return pacing.Leadership(claim) }), err
 }
 
 // observedLeaders returns a query that reads the nodes' logs or, failing that, their probes. It returns

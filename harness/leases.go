@@ -123,13 +123,13 @@ func (w *leaseWatch) await(ctx context.Context, waits limits.Limits) {
 	defer w.load.Throttle(1)
 	resumed, _ := w.load.Situation.TCPResumed()
 	mayAbandon := waits.Virtual || w.lease <= maxAbandonedLease
-	if w.awaitOverdue(ctx, waits, resumed) && mayAbandon && w.abandon(ctx) {
-		w.awaitOverdue(ctx, waits, resumed)
+	if w.awaitOverdue(ctx, resumed) && mayAbandon && w.abandon(ctx) {
+		w.awaitOverdue(ctx, resumed)
 	}
 }
 
 // awaitOverdue reports whether the overdue locks were granted in time.
-func (w *leaseWatch) awaitOverdue(ctx context.Context, waits limits.Limits, resumed time.Duration) bool {
+func (w *leaseWatch) awaitOverdue(ctx context.Context, resumed time.Duration) bool {
 	began := w.load.Recorder.Now()
 	calm := max(began, resumed)
 	for {
@@ -139,7 +139,7 @@ func (w *leaseWatch) awaitOverdue(ctx context.Context, waits limits.Limits, resu
 		}
 		w.load.Throttle(leaseWaitLoad)
 		tooLong := w.load.Recorder.Now() > calm+limit
-		if tooLong || !waits.Fits(overduePause, limits.ForFinalReads) || !w.load.Wait(ctx, overduePause, 0) {
+		if tooLong || !w.load.Wait(ctx, overduePause, 0) {
 			return false
 		}
 	}

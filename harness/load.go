@@ -42,7 +42,7 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 	defer g.Recover("the workload's Generators", &err)
 	t, l := w.trial, w.load
 	w.workload = t.Workload
-	if s, ok := t.Nemesis.(scenario); ok {
+	if s := t.faults.scenario; s != nil {
 		w.workload = s.Load(t.Workload, t.ownWrites.when)
 	}
 	deletes, canDelete := w.clients.deletion()
@@ -86,14 +86,6 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 		l.Observe = w.observers.Completed
 	}
 	return nil
-}
-
-// hasCases reports whether the faults are those of a comparison.
-func (t *trialPlan) hasCases() bool {
-	schedule, ok := t.Nemesis.(interface {
-		Cases(nodes int) []time.Duration
-	})
-	return ok && len(schedule.Cases(t.Nodes)) > 0
 }
 
 // removes reports whether the worker may remove elements, which it must have read before.

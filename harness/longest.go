@@ -8,7 +8,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/service"
@@ -17,8 +16,9 @@ import (
 // Longest returns an upper bound on the time that the trial spends on its phases and on waiting
 // for the system. It does not include installing the target or checking the history.
 func (t Trial) Longest() time.Duration {
-	partial := newResolver(t, caller.Args{})
+	partial := newResolver(t)
 	_ = partial.applyDefaults() // Run reports invalid settings.
+	partial.adaptFaults()
 	return partial.longestStart() + partial.longestFaults() + partial.longestEnd() + partial.longestForClaim()
 }
 
@@ -33,10 +33,9 @@ func (t *trialPlan) longestStart() time.Duration {
 
 // longestFaults covers the faults phase with its waits.
 func (t *trialPlan) longestFaults() time.Duration {
-	_, duration := t.faultsForClaim()
 	failovers := pacing.MaxWaits*t.failoverTimeout() + pacing.MaxExtension
 	recorded := xslices.Sum(t.Waits, func(wait history.Wait) time.Duration { return wait.Length })
-	longest := duration + failovers + t.longestRestart() + recorded
+	longest := t.Duration + failovers + t.longestRestart() + recorded
 	if t.automatic.duration { // for reading the replicas
 		longest += (pacing.MaxWarmUp + t.Quiet + longest + cmp.Or(t.Recovery, defaultRecovery)) / timePerReadingTime
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/project"
 	"github.com/rashomon-io/rashomon/internal/execution/exact"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/record/defaults"
 )
 
@@ -44,7 +44,7 @@ func (t *trialPlan) manifest() history.Manifest {
 		NoFailover:   t.Target.NoFailover,
 		LeaderOnly:   t.Target.LeaderOnly,
 		VolatileTerm: t.Target.VolatileTerm,
-		OfSystem:     t.args.OfSystem,
+		OfSystem:     traits.Of(&t.Target).OfSystem,
 
 		Roles:           t.layout.Roles,
 		ServingRoles:    t.layout.Serving,
@@ -62,6 +62,8 @@ func (t *trialPlan) manifest() history.Manifest {
 		Nemesis:         t.nemesisName(),
 		RequestedFaults: t.requestedFaults().Families(),
 
+		Seed:            t.Seed,
+		Engine:          string(t.Options.Engine),
 		Command:         t.Command,
 		Test:            call.Name,
 		TestFlags:       call.Flags,
@@ -73,7 +75,7 @@ func (t *trialPlan) manifest() history.Manifest {
 	if t.Target.Elected != nil {
 		m.Elected = t.Target.Elected.String()
 	}
-	settings.Copy(settings.InManifest(&m), settings.InTrial(&t.Trial))
+	t.Parameters.record(&m)
 	return m
 }
 

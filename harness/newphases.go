@@ -43,7 +43,7 @@ func (r *run) newFaultsPhase(clean context.Context, s source, episodes *episodeL
 			logsIn(r.files).Follow(ctx, r.members.Nodes, r.logWrites(), visit)
 		},
 	}
-	if s, ok := t.Nemesis.(scenario); ok {
+	if s := t.faults.scenario; s != nil {
 		p.steps = r.steps(s)
 	}
 	if episodes != nil && episodes.cued != nil {

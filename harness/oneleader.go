@@ -18,7 +18,7 @@ import (
 const minWatchTimeout = time.Second
 
 // listsLeaders reports whether the target can name more than one leader.
-func (t Target) listsLeaders() bool { return t.Leaderships != nil || t.Leaders != nil }
+func (t Target) listsLeaders() bool { return t.Leaderships != nil }
 
 // validateOneLeader refuses a claim about leaders that the trial could not check.
 func (t *trialPlan) validateOneLeader() error {
@@ -69,7 +69,7 @@ func (d *deployment) askOneNode(ctx context.Context, node cluster.Node) ([]pacin
 		return d.sampler.Leaderships(ctx, node)
 	}
 	query := targetLeaders{&d.trial.Target, someNodes{d.members, []cluster.Node{node}}, d.guard}
-	return guard.Call(ctx, d.guard, "the target's Leaders", query.listClaims)
+	return guard.Call(ctx, d.guard, "the target's Leaderships", query.listClaims)
 }
 
 // A someNodes is a cluster that lists only some of its nodes.
@@ -102,5 +102,5 @@ func (w *leaderWatch) end(ctx context.Context, healed time.Duration, recovered b
 	if lastHealed := w.load.Situation.LastHealed(); lastHealed > 0 && waits.Affords(bound) {
 		since = max(since, lastHealed+bound)
 	}
-	w.watcher.AwaitOne(ctx, healed, since, w.waits.recovery(), waits)
+	w.watcher.AwaitOne(ctx, healed, since, w.waits.recovery())
 }

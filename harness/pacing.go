@@ -66,9 +66,7 @@ func (p *faultPacer) start(began time.Duration, leaders *leaderQuery, s source) 
 		p.rivals.ComparesTerms = p.trial.Target.Leaderships != nil && len(p.leaders.healthy) > 0 && !p.rivals.Has(p.leaders.healthy)
 		p.leaders.answered = func(took time.Duration, claims []pacing.Leadership) []pacing.Leadership {
 			now := p.load.Recorder.Now()
-			if p.trial.Target.Leaderships != nil || !p.trial.Target.listsLeaders() { // Leaders may list those of several shards.
-				p.rivals.Note(claims)
-			}
+			p.rivals.Note(claims)
 			p.recordAll(pacer.Leaders(now-took, now, claims))
 			return pacer.WithoutDeposed(claims)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -98,7 +99,11 @@ func TestLeaderOfAnotherShardIsNotNew(t *testing.T) {
 			return all, nil
 		}
 		trial.Nodes, trial.Concurrency = 6, 6
-		trial.Target.Leaders, trial.Nemesis, trial.Timeouts.Failover = leaders, nemesis.Kills("leader"), 3*time.Second
+		trial.Nemesis, trial.Timeouts.Failover = nemesis.Kills("leader"), 3*time.Second
+		trial.Target.Leaderships = func(ctx context.Context, c cluster.Cluster) ([]harness.Leadership, error) {
+			all, err := leaders(ctx, c)
+			return xslices.Map(all, func(node cluster.Node) harness.Leadership { return harness.Leadership{Node: node} }), err
+		}
 		trial.Target.Leader = func(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
 			all, err := leaders(ctx, c)
 			if len(all) == 0 {

@@ -153,7 +153,8 @@ func TestAgedDataIsRead(t *testing.T) {
 		s := &store{}
 		trial := harness.Trial{Target: s.target(), World: &restartWorld{store: s}, Workload: workload, Nodes: 2, Concurrency: 2, Dir: t.TempDir()}
 		args := caller.Args{Aging: aging.Plan{Disks: disks, Ages: true, Until: 200}}
-		if _, _, err := harness.Run(caller.WithArgs(t.Context(), args), trial); !errors.Is(err, aging.ErrDone) {
+		*caller.Of(&trial) = args
+		if _, _, err := harness.Run(t.Context(), trial); !errors.Is(err, aging.ErrDone) {
 			t.Fatal(err)
 		}
 	})
@@ -173,7 +174,8 @@ func TestAgedDataIsRead(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := &store{}
 				args := caller.Args{Aging: aging.Plan{Disks: filepath.Join(disks, "200")}, AgedBy: workload}
-				recorded, result := runIn(caller.WithArgs(t.Context(), args), t, s, func(trial *harness.Trial) {
+				recorded, result := runIn(t.Context(), t, s, func(trial *harness.Trial) {
+					*caller.Of(trial) = args
 					brief(trial)
 					trial.World, trial.Nodes, trial.Age = &restartWorld{store: s, lost: c.lost}, 2, 200
 					trial.Target.Open = func(_ context.Context, _ cluster.Cluster, node cluster.Node) (harness.Client, error) {

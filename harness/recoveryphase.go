@@ -6,7 +6,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
@@ -34,9 +33,8 @@ type recoveryPhase struct {
 
 // run finishes the changes of members, and gives the phase its least length.
 func (p *recoveryPhase) run(ctx context.Context) {
-	reserve := p.length + limits.ForFinalReads
-	p.replicas.compareMembersBeforeRetry(ctx, reserve)
-	if err := p.changer.Settle(ctx, p.waits.limits().AtMost(p.changer.Timeout, reserve)); err != nil {
+	p.replicas.compareMembersBeforeRetry(ctx)
+	if err := p.changer.Settle(ctx, p.changer.Timeout); err != nil {
 		p.course.logf("%v", err)
 	}
 	p.course.begin(history.Recovery)

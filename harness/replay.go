@@ -15,9 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 )
 
@@ -106,6 +104,14 @@ func (g *onTime) Next(turn *Turn) (history.Operation, bool) {
 	return history.Operation{Kind: o.Kind, Key: o.Key, Input: o.Input}, true
 }
 
+// A replaySource is what a trial knows about the run that it replays.
+type replaySource struct {
+	dir       string
+	anomaly   string       // that the run has shown, if Rerun repeats it
+	restarts  bool         // whether the replayed events include a history.Restart
+	powerLoss cluster.Harm // the mode of that event
+}
+
 // A Replayer is a Nemesis that can play again what was recorded of one of its kind.
 type Replayer interface {
 	Nemesis
@@ -145,7 +151,7 @@ func (t Trial) replayFaults(dir string, reissue bool) (Trial, error) {
 	if err != nil {
 		return t, fmt.Errorf("replay: %w", err)
 	}
-	t.adoptSettings(settings.Of(settings.InManifest(&manifest)))
+	t.adoptSettings(manifest)
 	return t.replayEvents(filepath.Join(plan, history.NemesisFile), reissue)
 }
 
@@ -159,7 +165,6 @@ func (t Trial) replayEvents(path string, reissue bool) (Trial, error) {
 	}
 	if filepath.Base(path) == history.NemesisFile {
 		t.replay.dir = fixcheck.RunDir(path)
-		t.replay.nemesis = t.Nemesis
 	}
 	if replayer, ok := t.Nemesis.(Replayer); ok {
 		if t.Nemesis, err = replayer.Replay(events); err != nil {
@@ -188,11 +193,5 @@ func (t Trial) replayEvents(path string, reissue bool) (Trial, error) {
 	return t, nil
 }
 
-// Environment variables that Check looks at.
-const (
-	// ReplayVariable names a run directory to replay, instead of the trial as it is.
-	ReplayVariable = "RASHOMON_REPLAY"
-	// ServeVariable, if not empty, has Check replay what a pool.Pool sends, and end the
-	// process.
-	ServeVariable = caller.Variable
-)
+// ReplayVariable is the environment variable that makes package rashomontest replay a run directory.
+const ReplayVariable = "RASHOMON_REPLAY"

@@ -6,7 +6,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
@@ -54,19 +53,16 @@ func (c *replicaChecks) compareMembers(ctx context.Context, catchUp *history.Cat
 	if !c.load.UpdatedSince(c.course.healed) {
 		return // Without a leader, the lists may differ.
 	}
-	if !c.waits.limits().Fits(c.waits.recovery(), limits.ForFinalReads) {
-		return // A shorter wait would prove nothing.
-	}
 	c.prober.CompareMembers(ctx, catchUp, c.waits.probe())
 }
 
 // compareMembersBeforeRetry is compareMembers for changes that were requested only once. Requesting
-// them again would overwrite what a failed attempt has left on a node. It leaves the reserve before the test's deadline.
-func (c *replicaChecks) compareMembersBeforeRetry(ctx context.Context, reserve time.Duration) {
+// them again would overwrite what a failed attempt has left on a node.
+func (c *replicaChecks) compareMembersBeforeRetry(ctx context.Context) {
 	if !c.load.Members.HasAbandoned() {
 		return
 	}
-	deadline := c.course.healed + c.waits.limits().AtMost(c.waits.recovery(), reserve)
+	deadline := c.course.healed + c.waits.recovery()
 	for !c.load.UpdatedSince(c.course.healed) {
 		if c.course.now() >= deadline || !concurrently.Sleep(ctx, updatePoll) {
 			return

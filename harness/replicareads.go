@@ -35,16 +35,13 @@ type cuedPlan struct {
 // cuedSchedule returns nil unless the nemesis is an ordinary schedule, and the harness chooses all its timing or repeats a run
 // in which it did.
 func (t *trialPlan) cuedSchedule(deletes bool) *cuedPlan {
-	schedule, ok := t.Nemesis.(interface {
-		WithCues(outer any, wanted cue.Wanted) Nemesis
-	})
 	reading := xslices.Find(t.Waits, func(w history.Wait) bool { return w.Fault == 0 }).Length
 	ownLength := !t.automatic.duration || t.Operations > 0
 	ownWaits := t.Waits != nil && reading == 0
-	if !ok || ownLength || ownWaits {
+	if t.faults.schedule == nil || ownLength || ownWaits {
 		return nil
 	}
-	cued, ok := schedule.WithCues(t.Nemesis, cue.Wanted{Replicas: t.wantsReplicasRead(), Deletes: deletes}).(cuedNemesis)
+	cued, ok := t.faults.schedule.WithCues(t.Nemesis, cue.Wanted{Replicas: t.wantsReplicasRead(), Deletes: deletes}).(cuedNemesis)
 	if !ok {
 		return nil
 	}
@@ -54,13 +51,10 @@ func (t *trialPlan) cuedSchedule(deletes bool) *cuedPlan {
 // cuedReplay returns nil unless the nemesis replays a run that read its replicas, and the faults phase lasts until those reads.
 func (t *trialPlan) cuedReplay() *cuedPlan {
 	const slack = 3 // The elections may take longer this time.
-	replay, ok := t.Nemesis.(interface {
-		ReadingAgain() (_ Nemesis, begins, took time.Duration)
-	})
-	if !ok {
+	if t.faults.replay == nil {
 		return nil
 	}
-	again, begins, took := replay.ReadingAgain()
+	again, begins, took := t.faults.replay.ReadingAgain()
 	cued, ok := again.(cuedNemesis)
 	if !ok || begins > t.Duration {
 		return nil

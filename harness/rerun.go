@@ -14,7 +14,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/exact"
 	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
 )
 
 // A Scheduler is a Nemesis whose faults follow from its name, its interval and the trial's seed.
@@ -54,22 +53,21 @@ func (t Trial) Rerun(dir string) (Trial, bool) {
 	case t.Nemesis == nil || t.Nemesis.Name() != was.Nemesis:
 		return t, false
 	}
-	rerun.adoptSettings(settings.Of(settings.InManifest(&was)))
-	settings.Copy(settings.InTrial(&rerun), settings.InRequest(request))
+	rerun.adoptSettings(was)
+	rerun.Parameters = rerun.WithRequest(*request)
 	rerun.ReplayOf = ""
 	rerun.replay.dir = dir
-	rerun.replay.nemesis = rerun.Nemesis
 	rerun.replay.anomaly = exact.Anomaly(dir)
 	return rerun, true
 }
 
 // adoptSettings gives the trial the settings of a recorded run. Its own timeouts and checker options take precedence.
-func (t *Trial) adoptSettings(was settings.Values) {
-	timeouts, options := t.Timeouts, t.Options
-	options.Engine = cmp.Or(options.Engine, was.Engine)
-	settings.Copy(settings.InTrial(t), &was)
-	settings.Override(settings.InTrial(t), settings.InTrial(&Trial{Timeouts: timeouts}))
-	t.Options = options
+func (t *Trial) adoptSettings(was history.Manifest) {
+	own := t.Timeouts
+	t.Parameters = ParametersOf(was)
+	t.Timeouts = own.or(t.Timeouts)
+	t.Seed = was.Seed
+	t.Options.Engine = cmp.Or(t.Options.Engine, checker.Engine(was.Engine))
 	t.Settings = t.declared(was.Settings)
 }
 
@@ -94,8 +92,10 @@ func (t *trialPlan) request() *history.Request {
 	if _, fixed := t.Workload.(again); fixed || t.ReplayOf != "" || !t.deterministic() {
 		return nil
 	}
-	request := &history.Request{Build: exact.Build(), Order: t.args.Order, NoNemesis: t.Nemesis == nil}
-	settings.Copy(settings.InRequest(request), settings.InTrial(&t.Trial))
+	request := t.requested()
+	request.Build = exact.Build()
+	request.Order = t.args.Order
+	request.NoNemesis = t.Nemesis == nil
 	if scheduler, ok := t.Nemesis.(Scheduler); ok {
 		request.Interval = scheduler.FaultInterval()
 	}
@@ -108,7 +108,7 @@ func (t *trialPlan) request() *history.Request {
 	if t.automatic.timeout {
 		request.Timeout = 0
 	}
-	return request
+	return &request
 }
 
 // warmCaches fills the caches of encoding/json for the files that a replay reads. Filling them inside

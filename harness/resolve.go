@@ -39,28 +39,29 @@ const (
 // A resolver is a plan that is still being made.
 type resolver struct{ trialPlan }
 
-func newResolver(trial Trial, args caller.Args) *resolver {
+func newResolver(trial Trial) *resolver {
+	args := *caller.Of(&trial)
 	if repeated := args.Repeated; repeated.Dir != "" {
-		trial.replay = replaySource{dir: repeated.Dir, nemesis: trial.Nemesis, anomaly: repeated.Anomaly}
+		trial.replay = replaySource{dir: repeated.Dir, anomaly: repeated.Anomaly}
 	}
 	return &resolver{trialPlan{Trial: trial, args: args, policy: policy.Of(trial.Target.Claim), secrets: cmp.Or(args.Secrets, new(secrets.Set))}}
 }
 
 // resolve fills in the defaults of a trial, and refuses one that cannot be run.
-func resolve(ctx context.Context, trial Trial, args caller.Args) (*trialPlan, error) {
-	t := newResolver(trial, args)
+func resolve(ctx context.Context, trial Trial) (*trialPlan, error) {
+	t := newResolver(trial)
 	// Each step may rely on those before it.
 	steps := []func() error{
 		t.validateTarget,
 		func() error { return t.validateWorkload(ctx) },
 		t.resolveClaim,
 		t.Target.Probe.validate,
+		t.resolveWorld,
+		t.applyDefaults,
 		t.resolveSettings,
 		t.validateAge,
 		t.validateDeletes,
 		t.validateFailFast,
-		t.resolveWorld,
-		t.applyDefaults,
 		t.resolveNodes,
 		t.resolveDrivers,
 		t.resolveLoad,
@@ -75,7 +76,7 @@ func resolve(ctx context.Context, trial Trial, args caller.Args) (*trialPlan, er
 	t.prepareForSteps(ctx)
 	t.Seed = cmp.Or(t.Seed, rand.Uint64N(maxDrawnSeed))
 	t.resolveProgress()
-	if err := cmp.Or(t.canInject(ctx), t.inTime()); err != nil {
+	if err := t.canInject(ctx); err != nil {
 		return nil, err
 	}
 	return &t.trialPlan, nil
@@ -166,6 +167,7 @@ func (t *resolver) resolveNodes() (err error) {
 	if t.Nodes < 1 || t.Nodes > MaxNodes {
 		return fmt.Errorf("trial: invalid node count %d (want 1 to %d)", t.Nodes, MaxNodes)
 	}
+	t.askNemesis()
 	if t.layout, err = t.Target.layOut(t.Nodes); err != nil {
 		return err
 	}
@@ -194,7 +196,7 @@ func (t *resolver) resolveLoad() error {
 func (t *resolver) resolvePhases() error {
 	t.Quiet = cmp.Or(t.Quiet, defaultQuiet)
 	t.Recovery = cmp.Or(t.Recovery, defaultRecovery)
-	t.Nemesis, t.Duration = t.faultsForClaim()
+	t.adaptFaults()
 	t.Timeout = cmp.Or(t.Timeout, defaultTimeout)
 	if min(t.Quiet, t.Duration, t.Recovery, t.Timeout) < 0 {
 		return errors.New("trial: the warm-up, duration, recovery and timeout must not be negative")
@@ -225,8 +227,8 @@ func (t *resolver) canInject(ctx context.Context) error {
 	if t.Nemesis == nil {
 		return nil
 	}
-	if limited, ok := t.Nemesis.(interface{ CheckDuration(time.Duration) error }); ok {
-		if err := limited.CheckDuration(t.Duration); err != nil {
+	if schedule := t.faults.schedule; schedule != nil {
+		if err := schedule.CheckDuration(t.Duration); err != nil {
 			return err
 		}
 	}

@@ -50,7 +50,7 @@ func (c *clients) fitObservers(ctx context.Context, sessions []*clientload.Sessi
 // spare returns how many connections a node needs beside those of its own workers.
 func (c *clients) spare() int {
 	target := &c.trial.Target
-	queried := target.Leader != nil || target.Leaders != nil || target.Probe.Read != nil || target.Drivers != nil
+	queried := target.Leader != nil || target.Leaderships != nil || target.Probe.Read != nil || target.Drivers != nil
 	switch {
 	case c.connects: // More of these would take too long to start.
 		return 0

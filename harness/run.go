@@ -8,7 +8,6 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -17,7 +16,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/coverage"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
@@ -116,7 +114,7 @@ func (r *run) collect(ctx context.Context) error {
 	if r.replicas.seemToHang(ctx) {
 		stacks = r.saveStacks(ctx)
 	}
-	if s, ok := t.Nemesis.(scenario); ok {
+	if s := t.faults.scenario; s != nil {
 		s.End(ctx)
 	}
 	uncollected := collectAssertions(ctx, r.members, t.Target.Services)
@@ -173,10 +171,6 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 	}
 	options := t.Options
 	options.Drawing = filepath.Join(t.Dir, history.PorcupineFile)
-	if deadline := t.args.Deadline; !deadline.IsZero() {
-		left := max(time.Until(deadline)-limits.ForClosing, time.Second)
-		options.Budget.Time = min(cmp.Or(options.Budget.Time, checker.DefaultBudget.Time), left)
-	}
 	result = t.Workload.Check(ctx, recorded, options)
 	r.watch.restarts.report(&result)
 	if r.drivers != nil {

@@ -37,13 +37,12 @@ var costlyFaults = []cluster.Fault{cluster.ClockFault, cluster.DiskFault, cluste
 
 // idlesDuringSteps reports whether the trial is a scenario without a load beside its steps.
 func (t *trialPlan) idlesDuringSteps() bool {
-	s, ok := t.Nemesis.(scenario)
-	return ok && s.Idles()
+	return t.faults.scenario != nil && t.faults.scenario.Idles()
 }
 
 // prepareForSteps gives a simulated scenario all faults, because that costs nothing there.
 func (t *resolver) prepareForSteps(ctx context.Context) {
-	if _, ok := t.Nemesis.(scenario); ok && t.isVirtual() {
+	if t.faults.scenario != nil && t.isVirtual() {
 		t.prepared = xslices.Filter(costlyFaults, func(fault cluster.Fault) bool { return t.Supports(ctx, fault) == nil })
 	}
 }

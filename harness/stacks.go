@@ -7,14 +7,13 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 )
 
 // saveStacks saves the stack traces of real nodes that seem to hang. It may end their processes. A simulated node's come
 // from a replay instead.
 func (d *deployment) saveStacks(ctx context.Context) evidence.Stacks {
 	ownsRealNodes := !d.trial.isVirtual() && !d.trial.isShared()
-	if !ownsRealNodes || ctx.Err() != nil || !d.waits.limits().Fits(evidence.StacksBudget, limits.ForCheck) {
+	if !ownsRealNodes || ctx.Err() != nil {
 		return nil
 	}
 	d.watch.end()

@@ -12,23 +12,17 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/record/failover"
 )
-
-// Timeouts limit how long the harness waits for the system.
-type Timeouts = history.Timeouts
 
 // Defaults are the trial settings that suit a target. They apply wherever the [Trial] or the
 // command line leaves a setting out. A zero field has no effect.
 type Defaults struct {
-	Nodes, Concurrency                 int
-	Rate                               float64
-	Quiet, Duration, Recovery, Timeout time.Duration
-	Timeouts                           Timeouts
+	Parameters
 
 	// Workload, Nemesis and Interval are values of the command-line flags of the same names.
-	// [Run] and [Check] do not use them.
+	// [Run] does not use them.
 	Workload, Nemesis string
 	Interval          time.Duration
 }
@@ -66,7 +60,7 @@ type automatic struct{ timeout, rate, duration bool }
 
 // applyDefaults fills the zero fields from the target's Defaults and notes what is still open.
 func (t *resolver) applyDefaults() error {
-	settings.Fill(settings.InTrial(&t.Trial), settings.InDefaults(&t.Target.Defaults))
+	t.Parameters = t.Parameters.Or(t.Target.Defaults.Parameters)
 	t.automatic.timeout = t.Timeout == 0
 	t.automatic.rate = t.Rate == 0
 	t.automatic.duration = t.Duration == 0
@@ -83,33 +77,26 @@ func (t *resolver) applyDefaults() error {
 	return nil
 }
 
-// faultsForClaim returns the nemesis and the length of the faults phase, adapted to the target's claim.
-func (t *trialPlan) faultsForClaim() (Nemesis, time.Duration) {
-	faults := t.fittedFaults()
-	adaptable, ok := faults.(interface {
-		ForClaim(history.Claim) (Nemesis, time.Duration)
-	})
-	if ok && t.Workload != nil {
-		adapted, extra := adaptable.ForClaim(t.Target.Claim.For(t.Workload.Name()))
-		if reflect.TypeOf(adapted) == reflect.TypeOf(faults) { // a custom nemesis may only embed the method
-			if !t.affordsFaults(DefaultDuration + extra) {
-				extra = 0
+// adaptFaults adapts the nemesis and the default length of the faults phase to the target and its claim.
+func (t *resolver) adaptFaults() {
+	var extra time.Duration
+	if n, ok := t.Nemesis.(adaptable); ok {
+		if fitted := n.Fit(t.Target, t.isVirtual()); reflect.TypeOf(fitted) == reflect.TypeOf(n) { // and does not only embed one
+			t.Nemesis = fitted
+			if t.Workload != nil {
+				t.Nemesis, extra = fitted.(adaptable).ForClaim(t.Target.Claim.For(t.Workload.Name()))
 			}
-			return adapted, cmp.Or(t.Duration, DefaultDuration+extra)
 		}
 	}
-	return faults, cmp.Or(t.Duration, DefaultDuration)
+	if !t.affordsFaults(DefaultDuration + extra) {
+		extra = 0
+	}
+	t.Duration = cmp.Or(t.Duration, DefaultDuration+extra)
+	t.askNemesis()
 }
 
-// fittedFaults returns the nemesis with the faults that Rashomon chooses for the world and the claim.
-func (t *trialPlan) fittedFaults() Nemesis {
-	if schedule, ok := t.Nemesis.(interface{ Fit(Target, bool) Nemesis }); ok {
-		if fitted := schedule.Fit(t.Target, t.isVirtual()); reflect.TypeOf(fitted) == reflect.TypeOf(t.Nemesis) {
-			return fitted
-		}
-	}
-	return t.Nemesis
-}
+// askNemesis must follow each change of the nemesis or of the number of nodes.
+func (t *resolver) askNemesis() { t.faults = abilitiesOf(t.Nemesis, t.Nodes) }
 
 // limits returns the limits of the trial's waits, as they are before the warm-up.
 func (t *trialPlan) limits() limits.Limits { return t.limitsWith(t.Timeout) }
@@ -118,10 +105,9 @@ func (t *trialPlan) limits() limits.Limits { return t.limitsWith(t.Timeout) }
 func (t *trialPlan) limitsWith(client time.Duration) limits.Limits {
 	const callsInFinalReads = 60 // A client timeout above one second lengthens the final operations.
 	return limits.Limits{
-		Requested: t.Timeouts,
+		Requested: history.Timeouts(t.Timeouts),
 		Claim:     t.policy,
 		Virtual:   t.isVirtual(),
-		Deadline:  t.args.Deadline,
 		Cutoff:    t.args.Cutoff,
 		Start:     t.startTimeout(),
 		Client:    client,
@@ -168,7 +154,7 @@ func healthCheckTime(services cluster.Services) time.Duration {
 func (t *trialPlan) describeTimeout(field string, value time.Duration) string {
 	name := strings.ToLower(field)
 	setting := "--" + name + "-timeout, or Trial.Timeouts." + field
-	if t.args.OfSystem {
+	if traits.Of(&t.Target).OfSystem {
 		setting = "System.Timeouts." + field
 	} else if t.Target.File != "" {
 		setting = fmt.Sprintf("--%s-timeout, or %[1]s-timeout under trial: in the target file", name)

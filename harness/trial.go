@@ -12,7 +12,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/internal/base/rundir"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 )
 
 const (
@@ -28,12 +27,7 @@ const (
 // verdict is of what came after: the report could not be written, the cluster not
 // be removed, or the trial not be finished after it had shown a violation.
 func Run(ctx context.Context, trial Trial) (*history.Run, checker.Result, error) {
-	ctx, args := caller.TakeArgs(ctx)
-	return resolveAndRun(ctx, trial, args)
-}
-
-func resolveAndRun(ctx context.Context, trial Trial, args caller.Args) (*history.Run, checker.Result, error) {
-	plan, err := resolve(ctx, trial, args)
+	plan, err := resolve(ctx, trial)
 	if err != nil {
 		return nil, checker.Result{}, err
 	}
@@ -52,11 +46,6 @@ func (t *trialPlan) run(ctx context.Context) (*history.Run, checker.Result, erro
 		return nil, none, err
 	}
 	defer unlink()
-	if deadline := t.args.Deadline; !deadline.IsZero() {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadlineCause(ctx, deadline.Add(-limits.ForClosing), limits.ErrOutOfTime)
-		defer cancel()
-	}
 	garbage, restore := watchGarbage(t.deterministic())
 	defer restore()
 	last := t.attemptUntilFinal(ctx, garbage)

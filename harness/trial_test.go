@@ -353,18 +353,7 @@ func TestJudgedThoughNotRemoved(t *testing.T) {
 	})
 }
 
-// A recorder of what Check tells the test.
-type fakeTB struct {
-	testing.TB
-	failed string
-}
-
-func (f *fakeTB) Errorf(format string, arguments ...any) {
-	f.failed += fmt.Sprintf(format, arguments...)
-}
-func (f *fakeTB) Fatalf(format string, arguments ...any) { f.Errorf(format, arguments...) }
-
-func TestCheckFailsTheTestUnlessItIsAsClaimed(t *testing.T) {
+func TestTrialFailsUnlessItIsAsClaimed(t *testing.T) {
 	testtier.Full(t, "simulates trials")
 	t.Chdir(t.TempDir()) // where run directories of failed trials stay
 	forget := func(_ context.Context, node, kind string, do func()) error {
@@ -391,10 +380,15 @@ func TestCheckFailsTheTestUnlessItIsAsClaimed(t *testing.T) {
 				s := &store{around: c.around}
 				target := s.target()
 				target.Claim.Expect = c.expect
-				tb := &fakeTB{TB: t}
-				harness.Check(tb, harness.Trial{Target: target, Workload: workloads.Register{}, Nodes: 3, Duration: 3 * time.Second})
-				if c.want == "" && tb.failed != "" || !strings.Contains(tb.failed, c.want) {
-					t.Errorf("the test failed with %q, want %q", tb.failed, c.want)
+				run, result, err := harness.Run(t.Context(), harness.Trial{Target: target, Workload: workloads.Register{}, Nodes: 3, Duration: 3 * time.Second})
+				var failure string
+				if err != nil {
+					failure = err.Error()
+				} else if result.AsClaimed != checker.AsClaimed {
+					failure = harness.Summary(run, result)
+				}
+				if c.want == "" && failure != "" || !strings.Contains(failure, c.want) {
+					t.Errorf("the trial failed with %q, want %q", failure, c.want)
 				}
 			})
 		})

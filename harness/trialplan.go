@@ -23,6 +23,7 @@ import (
 type trialPlan struct {
 	Trial
 	args      caller.Args
+	faults    abilities     // of the Nemesis
 	policy    policy.Policy // the compiled claim of the target, for the workload
 	layout    layout        // of the Nodes
 	automatic automatic
@@ -68,11 +69,10 @@ func (t *trialPlan) nemesisName() string {
 
 // requestedFaults returns what the nemesis was asked for. It is empty if that is no schedule.
 func (t *trialPlan) requestedFaults() requested.Faults {
-	schedule, ok := t.Nemesis.(interface{ Requested() requested.Faults })
-	if !ok || schedule.Requested().Name != t.Nemesis.Name() {
+	if t.faults.requested.Name != t.nemesisName() { // A custom nemesis only embeds a schedule.
 		return requested.Faults{}
 	}
-	return schedule.Requested()
+	return t.faults.requested
 }
 
 func (t *trialPlan) needs() []cluster.Fault {

@@ -115,7 +115,7 @@ func TestTargetDefaultsYieldToTheTrial(t *testing.T) {
 			trial.Nodes, trial.Timeouts.Recovery = 0, time.Minute
 		})
 		m := recorded.Manifest
-		if len(m.Nodes) != 2 || m.RatePerSecond != 300 || m.Timeout != time.Second || m.Derived.Timeout || m.Timeouts != (harness.Timeouts{Start: time.Hour, Recovery: time.Minute}) {
+		if len(m.Nodes) != 2 || m.RatePerSecond != 300 || m.Timeout != time.Second || m.Derived.Timeout || m.Timeouts != (history.Timeouts{Start: time.Hour, Recovery: time.Minute}) {
 			t.Errorf("%+v", m)
 		}
 	})

@@ -74,7 +74,7 @@ func (w writeTest) afterSteps(ctx context.Context, healed time.Duration) *writab
 // replicas. A fresh cluster then says nothing about the roles. Servers in front of a dependency have none.
 func (t *trialPlan) stepsMayHaveMadeReplicas(after *writable) bool {
 	hasPrimary := after.accepting > 0 && len(after.refusing) > 0
-	return hasPrimary && len(t.layout.Dependencies) == 0 && t.Nemesis.(scenario).HasOwnClients()
+	return hasPrimary && len(t.layout.Dependencies) == 0 && t.faults.scenario.HasOwnClients()
 }
 
 // tryWrites writes at some of the serving nodes, of which the others are known to accept writes. It tries again for a while,

@@ -54,6 +54,9 @@ func (s System) useChecks(target *harness.Target) (err error) {
 	if target.LogPatterns, err = compile("LogPatterns", s.LogPatterns); err != nil {
 		return err
 	}
+	if err := s.useLogLines(target); err != nil {
+		return err
+	}
 	p := s.Probe
 	if p.Read == nil && (p.Interval != 0 || p.DurableTerm || p.MaxLag != 0) {
 		return errors.New("System.Probe needs Read")
@@ -62,6 +65,27 @@ func (s System) useChecks(target *harness.Target) (err error) {
 			return p.Read(ctx, c.Address(node))
 		}
 		target.Probe = harness.Probe{Read: read, Interval: p.Interval, DurableTerm: p.DurableTerm, MaxLag: p.MaxLag}
+	}
+	return nil
+}
+
+// useLogLines gives the target the log lines that mark events.
+func (s System) useLogLines(target *harness.Target) (err error) {
+	if target.Moments, err = compile("Moments", s.Moments); err != nil {
+		return err
+	}
+	if s.Elected != "" {
+		if target.Elected, err = regexp.Compile(s.Elected); err != nil {
+			return fmt.Errorf("invalid System.Elected: %w", err)
+		}
+	}
+	if len(s.Sometimes) > 0 {
+		target.Sometimes = map[string]*regexp.Regexp{}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Sometimes)) {
+		if target.Sometimes[name], err = regexp.Compile(s.Sometimes[name]); err != nil {
+			return fmt.Errorf("invalid System.Sometimes[%q]: %w", name, err)
+		}
 	}
 	return nil
 }

@@ -6,13 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
-	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/world/linked"
@@ -26,10 +28,7 @@ var dialect = description.Dialect{
 		Nodes: "Nodes", Port: "Port", ExtraPorts: "Ports",
 		Restart: "Restart", StopSignal: "StopSignal", StopGracePeriod: "StopGracePeriod",
 	},
-	AlwaysListens:     true,
-	LeaderUsesPort:    true,
-	LeaderOnlyAdvice:  "set System.LeaderOnly",
-	AbandonsSlowNodes: true,
+	LeaderOnlyAdvice: "set System.LeaderOnly",
 }
 
 // explainProblem returns the error of a problem, with the role and the field that it is in.
@@ -51,18 +50,24 @@ func explainProblem(p *description.Problem) error {
 
 // describe returns the description, or the first mistake in the system. The model may be nil.
 func (s System) describe(model *typedmodel.Workload, hasSteps bool) (description.System, error) {
+	nodes := new(startedNodes)
 	d := s.describeRoles()
+	for i, r := range s.Roles {
+		d.Roles[i].Maintenance = r.Maintenance.translate(nodes)
+	}
 	d.Target = s.settingsOfTarget()
+	d.Target.Maintenance = s.Maintenance.translate(nodes)
+	traits.Of(&d.Target).OfSystem = true
 	d.Readiness = s.describeReadiness(model)
 	d.Load = s.load(hasSteps)
 	d.Worlds = description.Worlds{Named: s.World, Defaults: []cluster.World{sim.World(), process.World(), linked.World(worldrules.Docker)}}
 	err := cmp.Or(s.validateRoles(d), s.useChecks(&d.Target), s.validate(hasSteps), s.useDrivers(&d.Target, hasSteps))
+	err = cmp.Or(err, s.useMembership(&d, nodes), s.useUpgrade(&d.Target))
 	if err == nil && s.Compose != nil {
 		err = s.useCompose(&d)
 	}
-	if s.Setup != nil {
-		s.useSetup(&d.Target)
-	}
+	d.Target.Program = nodes.watch(d.Target.Program)
+	s.useSetup(&d.Target, nodes)
 	return d, err
 }
 
@@ -73,26 +78,21 @@ func (s System) settingsOfTarget() harness.Target {
 		Program: s.program, Open: s.open, StartRestarts: s.StartRestarts,
 		LeaderOnly: s.LeaderOnly, NoFailover: s.NoFailover, VolatileTerm: s.VolatileTerm,
 		NoCASOfMissingKeys: s.NoCASOfMissingKeys, TombstoneLifetime: s.TombstoneLifetime,
+		Faults: s.OwnFaults, LogFiles: s.LogFiles, ReplicatedLog: s.ReplicatedLog,
 		Defaults: harness.Defaults{
 			Nodes: s.Nodes, Workload: s.Workload, Nemesis: s.Faults, Duration: s.Duration, Rate: s.Rate, Timeouts: s.Timeouts,
+			Concurrency: s.Concurrency, Timeout: s.Timeout, Interval: s.Interval, Quiet: s.Warmup, Recovery: s.Recovery,
 		},
 	}
 }
 
-// useSetup makes Setup the target's Bootstrap.
-func (s System) useSetup(target *harness.Target) {
-	var started atomic.Pointer[Node] // all nodes have the same Ports for their peers
-	program := target.Program
-	target.Program = func(place cluster.Place) cluster.Program {
-		started.Store(new(nodeAt(place)))
-		return program(place)
+// useSetup gives the target the system's Setup and Prepare.
+func (s System) useSetup(target *harness.Target, nodes *startedNodes) {
+	if s.Setup != nil {
+		target.Bootstrap = func(ctx context.Context, c cluster.Cluster, _ io.Writer) error { return nodes.call(ctx, c, s.Setup) }
 	}
-	target.Bootstrap = func(ctx context.Context, c cluster.Cluster, _ io.Writer) error {
-		nodes := slices.Clone(started.Load().Peers)
-		for i := range nodes {
-			nodes[i].Address = c.Address(nodes[i].Name)
-		}
-		return s.Setup(ctx, nodes)
+	if s.Prepare != nil {
+		target.Prepare = func(ctx context.Context, c cluster.Cluster) error { return nodes.call(ctx, c, s.Prepare) }
 	}
 }
 
@@ -108,7 +108,7 @@ func (s System) describeRoles() description.System {
 		Compose: s.Compose != nil,
 		Port:    portOf(s.Port),
 		Policy:  description.Policy{Restart: s.Restart, StopSignal: s.StopSignal, StopGracePeriod: s.StopGracePeriod},
-		Leader:  leaderQuery(s.Leader),
+		Leader:  cmp.Or(leaderQuery(s.Leader), shardQuery(s.Shards)),
 	}
 }
 
@@ -128,11 +128,7 @@ func (s System) describeRole(r Role) description.Role {
 	if r.Containers != nil {
 		d.Containers = func() cluster.World { return r.Containers(nodeAt) }
 	}
-	if r.Health != nil {
-		d.Health = func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
-			return r.Health(ctx, c.Address(node))
-		}
-	}
+	d.Health = atNode(r.Health)
 	if r.Ready != nil {
 		d.Ready = func(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) error {
 			for _, node := range nodes {
@@ -147,16 +143,30 @@ func (s System) describeRole(r Role) description.Role {
 }
 
 // leaderQuery translates a Leader, which may be nil.
-func leaderQuery(leader func(context.Context, string) (bool, error)) description.LeaderQuery {
+func leaderQuery(leader func(context.Context, string) (bool, error)) *description.LeaderQuery {
 	if leader == nil {
 		return nil
 	}
-	return func(ctx context.Context, c cluster.Cluster, node cluster.Node) ([]harness.Leadership, error) {
-		if leads, err := leader(ctx, c.Address(node)); !leads || err != nil {
+	return shardQuery(func(ctx context.Context, address string) (map[string]uint64, error) {
+		if leads, err := leader(ctx, address); !leads || err != nil {
 			return nil, err
 		}
-		return []harness.Leadership{{Node: node}}, nil
+		return map[string]uint64{"": 0}, nil
+	})
+}
+
+// shardQuery translates System.Shards, which may be nil.
+func shardQuery(shards func(context.Context, string) (map[string]uint64, error)) *description.LeaderQuery {
+	if shards == nil {
+		return nil
 	}
+	ask := func(ctx context.Context, c cluster.Cluster, node cluster.Node) ([]harness.Leadership, error) {
+		terms, err := shards(ctx, c.Address(node))
+		return xslices.Map(slices.Sorted(maps.Keys(terms)), func(shard string) harness.Leadership {
+			return harness.Leadership{Node: node, Shard: shard, Term: terms[shard]}
+		}), err
+	}
+	return &description.LeaderQuery{Ask: ask, AtMainPort: true}
 }
 
 // portOf returns nil for 0, which means the default port.

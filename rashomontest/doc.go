@@ -22,7 +22,8 @@
 // the first that fails. [System.Drivers] runs a test that you already have in place of a client.
 // [Play] runs a function that spells out its faults and requests, step by step.
 // [Compare] runs several systems under the same faults, and shows what each one refused and got wrong. To check
-// against a Porcupine model of your own, set [System.Model] to a [Porcupine].
+// against a Porcupine model of your own, set [System.Model] to a [Porcupine]. Each of these functions also takes a
+// target that is written by hand, or a trial with workloads and faults of your own; see [Subject].
 //
 // Keep the test in a module of its own, as "rashomon init --go" does. In your own module, go mod tidy would raise the
 // go line and the dependencies of the code under test to Rashomon's.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/rashomontest"
 )
@@ -90,9 +89,9 @@ func TestHuntFindsRacesOfLockHolders(t *testing.T) {
 			}
 			trial.Seed = 1
 			r := record(t)
-			result := hunt.Check(r, trial, hunt.Options{Seeds: 40, Shrink: -1})
+			result := rashomontest.Hunt(r, trial, rashomontest.HuntOptions{Seeds: 40, Shrink: -1})
 			t.Log(&r.logs, &r.failures)
-			if got := result.Conformance(); got != want {
+			if got := result.Conformance; got != want {
 				t.Errorf("got %s, want %s", got, want)
 			}
 		})

@@ -25,6 +25,9 @@ type Node struct {
 	Data string
 	// Peers are all nodes in order, including this one at Peers[ID-1].
 	Peers []Peer
+	// Members are the Peers that form the cluster when this node first starts. They are all of them, unless faults change
+	// the [Membership]. Peers then includes spare nodes, and one of those must wait until it is added.
+	Members []Peer
 	// Settings has the trial's value of each of the system's Settings.
 	Settings map[string]string
 }
@@ -63,6 +66,7 @@ func nodeAt(place cluster.Place) Node {
 	for i, name := range names {
 		n.Peers = append(n.Peers, Peer{Name: name, ID: i + 1, Role: place.Roles[name], Address: place.Peers[name], Ports: maps.Clone(place.Public[name])})
 	}
+	n.Members = xslices.Filter(n.Peers, func(p Peer) bool { return place.Members == nil || slices.Contains(place.Members, p.Name) })
 	n.ID = slices.Index(names, place.Node) + 1
 	return n
 }

@@ -25,7 +25,7 @@ import (
 // In the simulation, Play runs the function for 10 seeds, and otherwise once. Each run has a process of its own, so the
 // function cannot pass results to the rest of the test. It must return within System.Duration, by default five minutes.
 // If a node accepts no write after the steps, the function may run again on a new cluster.
-// If the system names a Workload, that runs beside the steps. It must not have Faults.
+// If the system names a Workload, that runs beside the steps. It must not have Faults, nor a trial a Nemesis.
 //
 // For example, this fails if a node that is cut off answers with stale data:
 //
@@ -34,31 +34,31 @@ import (
 //		s.Await("a write", func() error { return s.Write("n1", "x", 1) })
 //		s.Read("n3", "x") // may fail, but must not miss the write
 //	})
-func Play(t testing.TB, system System, steps func(*Scenario)) {
+func Play[S Subject](t testing.TB, subject S, steps func(*Scenario)) {
 	t.Helper()
 	if savedRun != "" {
-		recheck(t, system)
+		recheck(t, subject)
 		return
 	}
-	trial, err := system.scenarioTrial(t, steps)
+	var trial harness.Trial
+	var err error
+	if system, ok := any(subject).(System); ok {
+		trial, err = system.scenarioTrial(t, steps)
+	} else {
+		trial, err = scenarioOf(t, trialOf(t, subject), steps)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	hunting.Check(t, hunting.PlaySystem, trial, hunting.Options{})
+	hunting.Check(t, hunting.ForPlay, trial, hunting.Options{})
 }
 
 func (s System) scenarioTrial(t testing.TB, steps func(*Scenario)) (harness.Trial, error) {
-	onlyDrivers := workloadtable.Of(s.Workload).Load == workloadtable.ByDrivers
-	config := scenario.Config{
-		T: t, Beside: s.Workload != "" && !onlyDrivers, Driven: !s.Drivers.isZero(),
-		Steps: func(run *scenario.Run) { steps(&Scenario{run, run}) },
-	}
+	beside := runsBesideSteps(s.Workload)
 	switch {
-	case steps == nil:
-		return harness.Trial{}, errors.New("rashomontest: Play needs a function")
-	case s.Faults != "":
-		return harness.Trial{}, errors.New("rashomontest: System.Faults does not apply to Play, whose steps inject the faults; leave it empty")
-	case s.Rate != 0 && !config.Beside && s.Drivers.Load == nil:
+	case s.Faults != "" || s.Interval != 0:
+		return harness.Trial{}, errors.New("rashomontest: System.Faults does not apply to Play, whose steps inject the faults; leave it and Interval empty")
+	case s.Rate != 0 && !beside && s.Drivers.Load == nil:
 		return harness.Trial{}, errors.New("rashomontest: in Play, System.Rate applies only to a Workload beside the steps")
 	case s.Model != nil && s.Workload == typedmodel.Name:
 		s.Workload = ""
@@ -67,13 +67,52 @@ func (s System) scenarioTrial(t testing.TB, steps func(*Scenario)) (harness.Tria
 	if err != nil {
 		return trial, err
 	}
-	if defaults := &trial.Target.Defaults; s.Model == nil && s.Workload == "" {
-		defaults.Workload = checker.Register.String()
-		if lack, _ := harness.Serves(t.Context(), trial.Target, workloads.Register{}); lack != nil || s.Dial == nil {
-			defaults.Workload = driverrun.Workload
+	if s.Model == nil && s.Workload == "" {
+		trial.Target.Defaults.Workload = driverrun.Workload
+		if s.Dial != nil {
+			trial.Target.Defaults.Workload = workloadOfSteps(t, trial.Target)
 		}
 	}
-	return scenario.Apply(trial, config)
+	return withSteps(t, trial, beside, steps)
+}
+
+// scenarioOf is like [System.scenarioTrial] for a trial that is written by hand. The steps replace its target's default faults.
+func scenarioOf(t testing.TB, trial harness.Trial, steps func(*Scenario)) (harness.Trial, error) {
+	if trial.Nemesis != nil {
+		return trial, errors.New("rashomontest: Trial.Nemesis does not apply to Play, whose steps inject the faults; leave it nil")
+	}
+	beside := trial.Workload != nil && runsBesideSteps(trial.Workload.Name())
+	if trial.Rate != 0 && !beside && trial.Target.Drivers == nil {
+		return trial, errors.New("rashomontest: in Play, Trial.Rate applies only to a Workload beside the steps")
+	}
+	trial = withOwnDefaults(trial)
+	if trial.Workload == nil && trial.Target.Open != nil {
+		trial.Target.Defaults.Workload = workloadOfSteps(t, trial.Target)
+	}
+	return withSteps(t, trial, beside, steps)
+}
+
+// runsBesideSteps reports whether the workload that a subject names has a load of its own.
+func runsBesideSteps(workload string) bool {
+	return workload != "" && workloadtable.Of(workload).Load != workloadtable.ByDrivers
+}
+
+// workloadOfSteps returns the workload that checks the steps' own operations.
+func workloadOfSteps(t testing.TB, target harness.Target) string {
+	if lack, _ := harness.Serves(t.Context(), target, workloads.Register{}); lack != nil {
+		return driverrun.Workload
+	}
+	return checker.Register.String()
+}
+
+func withSteps(t testing.TB, trial harness.Trial, beside bool, steps func(*Scenario)) (harness.Trial, error) {
+	if steps == nil {
+		return trial, errors.New("rashomontest: Play needs a function")
+	}
+	return scenario.Apply(trial, scenario.Config{
+		T: t, Beside: beside, Driven: trial.Target.Drivers != nil,
+		Steps: func(run *scenario.Run) { steps(&Scenario{run, run}) },
+	})
 }
 
 // A Scenario has the steps of a function that [Play] calls. They may be called from several goroutines, for which the

@@ -11,13 +11,22 @@ import (
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
-// describeReadiness uses a request of the client, if there is one. The model may be nil.
+// describeReadiness uses the system's Ready, or else a request of its client. The model may be nil.
 func (s System) describeReadiness(model *typedmodel.Workload) description.Readiness {
+	if s.Ready != nil {
+		return description.Readiness{Request: func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
+			if err := s.Ready(ctx, c.Address(node)); err != nil {
+				return fmt.Errorf("%s: %w", node, err)
+			}
+			return nil
+		}}
+	}
 	if s.Dial == nil {
 		return description.Readiness{MustStayOpen: true}
 	}
 	return description.Readiness{
-		MustStayOpen: model != nil && !model.CanProbe(),
+		MayNotConnect: true,
+		MustStayOpen:  model != nil && !model.CanProbe(),
 		Request: func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
 			if err := s.request(ctx, c.Address(node), runenv.Key(c, readyKey), model); err != nil {
 				return fmt.Errorf("%s: %w", node, err)

@@ -31,8 +31,9 @@ func init() {
 
 // recheck replaces a call of Run, Hunt or Compare. Only the call that recorded savedRun checks it, because the others
 // may have other models.
-func recheck(t testing.TB, systems ...System) {
+func recheck[S Subject](t testing.TB, subjects ...S) {
 	t.Helper()
+	systems, _ := any(subjects).([]System) // Only a System has a Model.
 	fatal := func(err error) {
 		t.Helper()
 		t.Fatal(oneline.Lines(fmt.Sprintf("-%s: %v", typedmodel.CheckFlag, err)))
@@ -71,7 +72,7 @@ func recheck(t testing.TB, systems ...System) {
 
 // isCall counts a call, and reports whether it has the wanted number. The test fails if it ends before that call.
 func isCall(t testing.TB, want int) bool {
-	call, _ := caller.Begin(t, true)
+	call, _ := caller.Begin(t)
 	if call.Call == want {
 		reached.Store(t.Name(), true)
 	}

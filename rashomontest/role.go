@@ -56,6 +56,8 @@ type Role struct {
 	Health func(ctx context.Context, address string) error
 	// Leader is like System.Leader for the nodes of this role.
 	Leader func(ctx context.Context, address string) (leads bool, err error)
+	// Maintenance replaces the operations of the System that it has, for the nodes of this role.
+	Maintenance Maintenance
 }
 
 // inherit adds the system's fields to a role's.

@@ -28,7 +28,10 @@ func TestClusterThatDoesNotStart(t *testing.T) {
 		Command: "sleep", Args: func(rashomontest.Node) []string { return []string{"60"} },
 		Dial: store.Dial, Nodes: 1, Faults: "kill", Timeouts: rashomontest.Timeouts{Start: 300 * time.Millisecond},
 	}
-	for name, call := range map[string]func(testing.TB, rashomontest.System){"Run": rashomontest.Run, "Hunt": rashomontest.Hunt} {
+	for name, call := range map[string]func(testing.TB, rashomontest.System){
+		"Run":  func(t testing.TB, s rashomontest.System) { rashomontest.Run(t, s) },
+		"Hunt": func(t testing.TB, s rashomontest.System) { rashomontest.Hunt(t, s) },
+	} {
 		t.Run(name, func(t *testing.T) {
 			r := &verboseRecorder{recorder: record(t)}
 			call(r, silent)

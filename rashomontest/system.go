@@ -87,6 +87,10 @@ type System struct {
 	// when all nodes listen, so it must retry by itself until there is a leader or its context ends. Each node's
 	// Address is for Setup's own requests, and its Ports are what the other nodes need to reach it.
 	Setup func(ctx context.Context, nodes []Peer) error
+	// Ready, if not nil, returns nil once the node at an address serves. It replaces a harmless request of the client.
+	Ready func(ctx context.Context, address string) error
+	// Prepare, if not nil, is called once when the cluster is ready, for example to create a table. Its nodes are as for Setup.
+	Prepare func(ctx context.Context, nodes []Peer) error
 	// StartRestarts is how many times each node may exit and be restarted before the cluster is first ready, for
 	// example because it tried to join too early. The default is up to 5, the limit is 100, and -1 means never.
 	StartRestarts int
@@ -94,6 +98,9 @@ type System struct {
 	// is called for all running nodes at once. Without it, Run and Hunt hit random nodes, and Compare searches for
 	// the node that updates depend on.
 	Leader func(ctx context.Context, address string) (leads bool, err error)
+	// Shards replaces Leader if a node knows its term, or may lead several shards. It returns the term of each shard that
+	// the node leads, by name. A system with one leader uses the name "".
+	Shards func(ctx context.Context, address string) (terms map[string]uint64, err error)
 	// LeaderOnly declares that only the leader serves clients. They are then moved until they find it.
 	LeaderOnly bool
 	// NoFailover declares that no node takes over from another, so that no failover is awaited or required.
@@ -101,6 +108,13 @@ type System struct {
 	// VolatileTerm declares that a restart may make a node forget its term. That allows a lower term, or a second leader in
 	// one term, only after a restart.
 	VolatileTerm bool
+
+	// Membership, Maintenance and Upgrade enable the faults that do what an operator would. OwnFaults are further faults of
+	// nodes, which Faults and hunts know by name.
+	Membership  Membership
+	Maintenance Maintenance
+	Upgrade     *Upgrade
+	OwnFaults   []harness.Fault
 
 	// Model, if not nil, replaces the built-in workloads by a model of your own; see [Porcupine]. The client then needs
 	// no particular methods. Violations of a model have the anomaly "disorder".
@@ -132,6 +146,17 @@ type System struct {
 	IgnoreLogs []string
 	// LogPatterns are regular expressions for lines that fail the test, besides those of panics and data races.
 	LogPatterns []string
+	// LogFiles are patterns of path.Match for further logs in a node's Data directory.
+	LogFiles []string
+	// Elected is a regular expression for the line by which a node logs that it leads. Its first group, if any, is the term,
+	// and one named "shard" is the shard. Reports then show who led when.
+	Elected string
+	// Moments are regular expressions for log lines after which hunts inject faults, such as "prepared".
+	Moments []string
+	// Sometimes has regular expressions for log lines that some trial of a hunt must reach, by name.
+	Sometimes map[string]string
+	// ReplicatedLog reads the nodes' copies of a replicated log, so that they are checked against each other.
+	ReplicatedLog harness.ReplicatedLog
 	// Probe reads the state of each replica, so that they can be checked against each other.
 	Probe Probe
 
@@ -144,6 +169,9 @@ type System struct {
 	// together, or -1 for no limit. By default both are adapted to the system. In [Play], Duration limits the function.
 	Duration time.Duration
 	Rate     float64
+	// These are like the flags --concurrency, --timeout, --interval, --warmup and --recovery.
+	Concurrency                         int
+	Timeout, Interval, Warmup, Recovery time.Duration
 	// Timeouts limit the waits for the system, such as the 3 minutes in which a cluster must start.
 	Timeouts Timeouts
 	// World replaces the default place to run nodes. For example, process.World() from package
@@ -160,8 +188,7 @@ type Init = cluster.Init
 // Timeouts limit the waits for a system to start, fail over and recover. A zero field means the default.
 type Timeouts = harness.Timeouts
 
-// Target converts the system for packages harness and hunt, which have further settings, such as upgrades and
-// membership changes. A target has no Model or Engine, so a system with those needs [System.Trial].
+// Target converts the system for package harness. A target has no Model or Engine, so a system with those needs [System.Trial].
 func (s System) Target() (harness.Target, error) {
 	if s.Model != nil || s.Engine != "" {
 		return harness.Target{}, errors.New("rashomontest: a target has no Model or Engine; use System.Trial")
@@ -170,6 +197,7 @@ func (s System) Target() (harness.Target, error) {
 }
 
 // Trial is like [System.Target], but returns a trial of that target with the system's Model and Engine.
+// Give it a Workload or Nemesis of your own, and pass it to [Run] or [Hunt].
 func (s System) Trial() (trial harness.Trial, err error) { return s.trial(false) }
 
 // trial returns the trial. If it has the steps of a scenario, it needs no other load.
@@ -227,6 +255,12 @@ func (s System) validate(hasSteps bool) error {
 		return fmt.Errorf("invalid System.Engine %q (want porcupine, search, zones or polynomial)", s.Engine)
 	case s.StartRestarts < -1 || s.StartRestarts > harness.MaxStartRestarts:
 		return fmt.Errorf("invalid System.StartRestarts %d (want at most %d, or -1 for none)", s.StartRestarts, harness.MaxStartRestarts)
+	case s.Leader != nil && s.Shards != nil:
+		return errors.New("System.Shards replaces Leader; set only one of them")
+	case s.Concurrency < 0 || s.Concurrency > harness.MaxConcurrency:
+		return fmt.Errorf("invalid System.Concurrency %d (want 1 to %d)", s.Concurrency, harness.MaxConcurrency)
+	case min(s.Timeout, s.Interval, s.Warmup, s.Recovery) < 0:
+		return errors.New("System.Timeout, Interval, Warmup and Recovery must not be negative")
 	case s.Duration < 0:
 		return fmt.Errorf("invalid System.Duration %v (want a positive duration)", s.Duration)
 	case s.Rate < 0 && s.Rate != -1 || math.IsNaN(s.Rate) || math.IsInf(s.Rate, 0):

@@ -22,7 +22,7 @@ func ranPatched(t *testing.T) bool {
 		return false
 	}
 	testtier.Full(t, "builds these tests with the patched runtime")
-	call, _ := caller.Begin(t, false)
+	call, _ := caller.Begin(t)
 	binary, unpatched, err := worker.ThisTest(t.Context(), call, virtual, io.Discard)
 	if err != nil {
 		t.Fatal(err)

@@ -201,7 +201,9 @@ func TestAFindingOfThoseReadsIsReduced(t *testing.T) {
 		xslices.Find(faults, func(e history.Event) bool { return e.Shape != "leader" && slices.Contains(e.Nodes, damaged) }).Fault,
 	)
 	session := inspect.NewSession(&inspect.Plan{Only: inspect.Selection{Faults: needed}})
-	if !fails(caller.WithArgs(t.Context(), caller.Args{Inspection: session}), trial) {
+	inspected := trial
+	caller.Of(&inspected).Inspection = session
+	if !fails(t.Context(), inspected) {
 		t.Errorf("the violation did not recur with the faults %v", needed)
 	}
 

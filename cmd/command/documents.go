@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/shrink"
+	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 )
 
 // These types are what --json prints where no stored file has the right shape. Like the stored
@@ -52,10 +52,10 @@ type huntDocument struct {
 	// NeverHappened names the sometimes assertions that held in no seed.
 	NeverHappened []string `json:"never_happened,omitempty"`
 	// Unexpected names every kind of violation that the claim does not allow.
-	Unexpected []string           `json:"unexpected,omitempty"`
-	Promises   checker.Promises   `json:"promises,omitempty"`
-	NotTested  counts.NotTested   `json:"not_tested,omitempty"`
-	Code       *hunt.CodeCoverage `json:"code,omitempty"`
+	Unexpected []string              `json:"unexpected,omitempty"`
+	Promises   checker.Promises      `json:"promises,omitempty"`
+	NotTested  counts.NotTested      `json:"not_tested,omitempty"`
+	Code       *hunting.CodeCoverage `json:"code,omitempty"`
 	// Allowed counts the seeds with each anomaly that the claim allows. LostCommits counts the updates that were certainly lost.
 	Allowed     map[string]int `json:"allowed,omitempty"`
 	LostCommits int            `json:"lost_commits,omitempty"`

@@ -10,7 +10,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/reports"
@@ -24,10 +23,10 @@ func TestOutputEscapesNamesAndKeepsLongCommands(t *testing.T) {
 	result := checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{violation}, Notes: []string{hostile}}
 	trial := campaign.NewRun(result, run.Manifest)
 	trial.Cell = campaign.Cell{Target: hostile, Workload: hostile, Nemesis: hostile}
-	example := hunt.Example{Violation: violation, Dir: hostile, Command: command}
-	found := hunt.Result{
+	example := hunting.Example{Violation: violation, Dir: hostile, Command: command}
+	found := hunting.Result{
 		Target: hostile, NeverHappened: []string{hostile}, Vacuous: map[string]int{hostile: 1}, Faults: map[string]int{hostile: 1},
-		Findings: []hunt.Finding{{Example: example, Others: []hunt.Example{example}}},
+		Findings: []hunting.Finding{{Example: example, Others: []hunting.Example{example}}},
 	}
 	for name, test := range map[string]struct {
 		print      func(io.Writer)

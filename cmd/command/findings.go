@@ -5,12 +5,12 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
+	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 )
 
 // findings derives the exit code and the JSON document from the result of a hunt.
-type findings struct{ hunt.Result }
+type findings struct{ hunting.Result }
 
 // conclude returns the error that selects the exit code.
 func (f findings) conclude() error {

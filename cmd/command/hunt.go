@@ -11,12 +11,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
+	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
@@ -69,7 +69,7 @@ the command that reproduces it. The other runs are discarded.`,
 	}
 	flags.register(command, runDuration)
 	own := command.Flags()
-	own.IntVar(&flags.seeds, "seeds", hunt.DefaultSeeds, "maximum number of seeds to run; no limit with --for unless given")
+	own.IntVar(&flags.seeds, "seeds", hunting.DefaultSeeds, "maximum number of seeds to run; no limit with --for unless given")
 	own.Var(timespan.NewFlag(&flags.length, 0), "for", "start no new trials after this long (default: no limit)")
 	own.IntVar(&flags.parallel, "parallel", 0, "number of concurrent trials (default: one per CPU in the simulation, otherwise 1)")
 	own.Var(timespan.NewFlag(&flags.shrink, 0), "shrink", "time to spend shrinking one run of each unexpected violation (--world sim only)")
@@ -93,12 +93,12 @@ the command that reproduces it. The other runs are discarded.`,
 func (f *huntFlags) validate(command *cobra.Command) error {
 	given := command.Flags().Changed
 	switch {
-	case f.seeds < 1 || f.seeds > hunt.MaxSeeds:
-		return badFlag("seeds", f.seeds, "must be between 1 and %d", hunt.MaxSeeds)
+	case f.seeds < 1 || f.seeds > hunting.MaxSeeds:
+		return badFlag("seeds", f.seeds, "must be between 1 and %d", hunting.MaxSeeds)
 	case given("for") && f.length <= 0:
 		return badFlag("for", f.length, "must be a positive duration, such as 10m")
-	case given("parallel") && (f.parallel < 1 || f.parallel > hunt.MaxParallel):
-		return badFlag("parallel", f.parallel, "must be between 1 and %d", hunt.MaxParallel)
+	case given("parallel") && (f.parallel < 1 || f.parallel > hunting.MaxParallel):
+		return badFlag("parallel", f.parallel, "must be between 1 and %d", hunting.MaxParallel)
 	case f.shrink < 0:
 		return badFlag("shrink", f.shrink, "must not be negative")
 	case given("repeat-every") && f.repeatEvery < 1:
@@ -112,14 +112,14 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	options := hunt.Options{
+	options := hunting.Options{
 		Catalog: f.of.catalog(), For: f.length, Parallel: f.parallel, KeepGoing: f.keepGoing, Shrink: f.shrink, RepeatEvery: f.repeatEvery,
 		Dir: cmp.Or(f.dir, "runs"), Progress: command.ErrOrStderr(), Report: reports.Write,
 	}
 	if command.Flags().Changed("seeds") {
 		options.Seeds = f.seeds
 	}
-	_, example, err := hunt.Resolve(command.Context(), trial, options.Catalog)
+	_, example, err := mix.Resolve(command.Context(), trial, options.Catalog)
 	if err = cmp.Or(err, f.validate(command)); err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	} else if f.repeatEvery > 0 && !worker.IsVirtual(example.World) {
 		return fmt.Errorf("--repeat-every requires --world sim, not %s", example.World.Name())
 	}
-	result, err := hunt.Run(command.Context(), trial, options)
+	result, err := hunting.Run(command.Context(), trial, options)
 	if err != nil {
 		return failureError{err}
 	}
@@ -154,7 +154,7 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 // huntInRealTime returns the command that tries the races which a simulated hunt cannot reach.
 func (c Command) huntInRealTime(ctx context.Context, trial spec.Trial) summary.Row {
 	trial.World, trial.Seed, trial.SyncTime, trial.Age = "", 0, 0, 0
-	if _, example, err := hunt.Resolve(ctx, trial, c.catalog()); err == nil && worker.IsVirtual(example.World) {
+	if _, example, err := mix.Resolve(ctx, trial, c.catalog()); err == nil && worker.IsVirtual(example.World) {
 		trial.World = worldrules.Process
 	}
 	row := c.next(slices.Concat([]string{"hunt", trial.Target}, trial.Flags(), []string{"--for", "5m"})...)
@@ -163,7 +163,7 @@ func (c Command) huntInRealTime(ctx context.Context, trial spec.Trial) summary.R
 }
 
 // summarizeHunt adds the next command and the hunt's page to the summary of a hunt.
-func (c Command) summarizeHunt(s summary.Summary, result hunt.Result, simulated bool, page string) summary.Summary {
+func (c Command) summarizeHunt(s summary.Summary, result hunting.Result, simulated bool, page string) summary.Summary {
 	if s.Verdict != summary.Fail {
 		s.Path = summary.Row{Label: "report", Text: page}
 		return s

@@ -8,14 +8,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
 // A shrunk run is printed in place of the command that would shrink it.
 func TestMadeSmall(t *testing.T) {
-	found := hunt.Result{Findings: []hunt.Finding{{Example: hunt.Example{Dir: "runs/found", Checked: true}}}}
+	found := hunting.Result{Findings: []hunting.Finding{{Example: hunting.Example{Dir: "runs/found", Checked: true}}}}
 	if text := hunting.Describe(found).Text("rashomon"); !strings.Contains(text, "    shrink         rashomon shrink runs/found\n") {
 		t.Error(text)
 	}

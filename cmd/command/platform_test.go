@@ -10,8 +10,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
@@ -42,7 +42,7 @@ func TestWorldOfPackageByPlatform(t *testing.T) {
 		worldrules.Host = platform
 		for _, name := range []string{"file", "system", "plain"} {
 			trial := spec.Trial{Target: name, Workload: "register", Nemesis: "kill"}
-			_, hunted, err := hunt.Resolve(t.Context(), trial, catalog)
+			_, hunted, err := mix.Resolve(t.Context(), trial, catalog)
 			if err != nil || hunted.World.Name() != want {
 				t.Fatalf("%v: a hunt of %s got %v, %v; want %s", platform, name, hunted.World, err, want)
 			}
@@ -78,7 +78,7 @@ func TestPackageWithPortsRunsInDockerOnAMac(t *testing.T) {
 	}}
 	for _, name := range []string{"file", "system"} {
 		trial := spec.Trial{Target: name, Workload: "register", Nemesis: "none"}
-		_, hunted, huntErr := hunt.Resolve(t.Context(), trial, catalog)
+		_, hunted, huntErr := mix.Resolve(t.Context(), trial, catalog)
 		run, runErr := catalog.Resolve(t.Context(), trial)
 		if err := errors.Join(huntErr, runErr); err != nil {
 			t.Fatal(err)

@@ -25,15 +25,11 @@ func TestGeneratedTestsCompile(t *testing.T) {
 		{Main: "example.com/mystore/trials"},
 		{File: true},
 		{File: true, InModule: true},
-		{Test: "TestMyStore", Package: "replay_test"},
 	} {
 		test.Name, test.Data, test.Title, test.Sentence, test.Target, test.Workload = "StaleRead"+strconv.Itoa(i), "stale-read", "raft: stale read", "p1 read.", "raft:reads=local", "register"
 		source, err := test.source()
 		if err != nil {
 			t.Fatal(err)
-		}
-		if test.Test != "" { // which is in the same package
-			source = append(source, "\nfunc TestMyStore(*testing.T) {}\n"...)
 		}
 		file := filepath.Join(dir, "stale_read"+strconv.Itoa(i)+"_test.go")
 		if err := os.WriteFile(file, source, 0o666); err != nil {

@@ -5,14 +5,10 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
-	"go/ast"
 	"go/format"
-	"go/parser"
-	"go/token"
 	"os"
 	"path/filepath"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"text/template"
 	"unicode"
@@ -36,9 +32,8 @@ type replayTest struct {
 	Title, Sentence               string
 	Target, Workload, World, Main string
 	BuiltIn, Admitted             bool
-	Package, Test                 string // of the user's own test that ran the run, if one did
-	File                          bool   // the installed command replays a target file
-	InModule                      bool   // Target is relative to the root of that file's module
+	File                          bool // the installed command replays a target file
+	InModule                      bool // Target is relative to the root of that file's module
 }
 
 // useFile makes the test replay the manifest's target file with the installed command. That builds
@@ -86,24 +81,14 @@ func writeTest(from *failedrun.Run, result shrink.Result) (advice string, _ erro
 	if test.Admitted && !test.BuiltIn {
 		return "", fmt.Errorf("cannot write a test: the claim of %s allows this anomaly (%s), so the test would never fail", target, v.Anomaly)
 	}
-	if call.Hunt { // It replays its saved failures by itself.
+	if ofTest { // It replays its saved failures by itself.
 		name := fmt.Sprintf("%s-%d", test.Data, run.Manifest.Seed)
 		if err := result.WritePlan(filepath.Join(testDir(run), failedrun.SavedDir(call), name)); err != nil {
 			return "", failureError{err}
 		}
 		return "copy its contents into the package of " + call.Name, nil
 	}
-	if ofTest {
-		dir, err := from.PackageDir()
-		if err == nil {
-			test.Package, err = packageOf(dir, call.Name)
-		}
-		if err != nil {
-			return "", err
-		}
-		test.Test = call.Name
-	}
-	if test.Test == "" && (test.Main == "" || test.Main == "command-line-arguments") {
+	if test.Main == "" || test.Main == "command-line-arguments" {
 		return "", errors.New("cannot write a test: it needs this program's import path, but the program was built from a list of files; build it as a package")
 	}
 	test.Title = fmt.Sprintf("%s: %s, with %s", test.Target, v.Anomaly, result.To)
@@ -119,30 +104,5 @@ func writeTest(from *failedrun.Run, result shrink.Result) (advice string, _ erro
 	if err := os.WriteFile(filepath.Join(dir, strings.Join(words, "_")+"_test.go"), source, 0o666); err != nil {
 		return "", failureError{err}
 	}
-	where := "copy this package into your module"
-	if test.Test != "" {
-		where = "copy its contents into the package of " + test.Test
-	}
-	return where, nil
-}
-
-// packageOf returns the name of the package, in a directory, that has the test.
-func packageOf(dir, test string) (string, error) {
-	if strings.Contains(test, "/") {
-		return "", fmt.Errorf("cannot write a test: %s is a subtest, which another test cannot call; call harness.Trial.Replay in it instead", test)
-	}
-	files, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
-	if err != nil {
-		return "", err
-	}
-	for _, file := range files {
-		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
-		if err != nil {
-			return "", err
-		}
-		if slices.ContainsFunc(parsed.Decls, func(d ast.Decl) bool { f, ok := d.(*ast.FuncDecl); return ok && f.Name.Name == test }) {
-			return parsed.Name.Name, nil
-		}
-	}
-	return "", fmt.Errorf("cannot write a test: %s has no function %s", dir, test)
+	return "copy this package into your module", nil
 }

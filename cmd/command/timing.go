@@ -2,7 +2,6 @@ package command
 
 import (
 	"maps"
-	"reflect"
 	"slices"
 	"time"
 
@@ -27,9 +26,9 @@ func timeoutFlagNames() []string { return slices.Sorted(maps.Keys(timeoutUsage))
 
 // registerTimeouts adds the flags with the given names.
 func (f *trialFlags) registerTimeouts(flags *pflag.FlagSet, names ...string) {
-	for field, value := range reflect.ValueOf(&f.given).Elem().Fields() {
-		if name := field.Tag.Get("flag"); slices.Contains(names, name) {
-			flags.Var(timespan.NewFlag(value.Addr().Interface().(*time.Duration), 0), name, timeoutUsage[name])
+	for _, field := range f.given.Fields() {
+		if slices.Contains(names, field.Flag) {
+			flags.Var(timespan.NewFlag(field.Pointer.(*time.Duration), 0), field.Flag, timeoutUsage[field.Flag])
 		}
 	}
 	group(flags, waitFlags, names...)

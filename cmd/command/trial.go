@@ -83,7 +83,7 @@ func (f *trialFlags) register(command *cobra.Command, duration time.Duration) {
 	flags.StringVar(&f.waits, "waits", "", "`list` of the waits in an earlier run's schedule, as printed in its reproduce command")
 	group(flags, faultFlags, "nemesis", "replay", "interval", "waits")
 
-	flags.Var(timespan.NewFlag(&f.given.Warmup, 2*time.Second), "warmup", "how long to run the workload before the first fault")
+	flags.Var(timespan.NewFlag(&f.given.Quiet, 2*time.Second), "warmup", "how long to run the workload before the first fault")
 	flags.Var(timespan.NewFlag(&f.given.Duration, duration), "duration", "how long to inject faults; if not set, a run may extend it while the schedule waits")
 	flags.Var(timespan.NewFlag(&f.given.Recovery, 3*time.Second), "recovery", "how long to run the workload after the faults are healed")
 	group(flags, phaseFlags, "warmup", "duration", "recovery")
@@ -123,13 +123,13 @@ func (f *trialFlags) spec(command *cobra.Command, target string) (t spec.Trial, 
 			return t, fmt.Errorf("--waits: %w", err)
 		}
 	}
-	for field, value := range reflect.ValueOf(&t).Elem().Fields() {
-		switch name := field.Tag.Get("flag"); {
-		case name == "":
-		case !flags.Changed(name):
-			value.SetZero()
-		case value.Kind() == reflect.String && value.IsZero() && name != "replay":
-			return t, badFlag(name, `""`, "must not be empty")
+	for _, field := range t.Fields() {
+		isText := flags.Changed(field.Flag) && reflect.TypeOf(field.Pointer).Elem().Kind() == reflect.String
+		switch {
+		case !flags.Changed(field.Flag):
+			field.Clear()
+		case isText && !field.IsSet() && field.Flag != "replay":
+			return t, badFlag(field.Flag, `""`, "must not be empty")
 		}
 	}
 	return t, nil

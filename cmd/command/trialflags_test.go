@@ -14,16 +14,17 @@ import (
 
 func TestEverySettingHasAFlag(t *testing.T) {
 	want := spec.Trial{
+		Target: "raft", Consent: "staging",
 		Nodes: 3, ValueSize: 64, Engine: "porcupine", CheckMemoryMiB: 512, FailFast: true, Settings: map[string]string{"a": "b"},
 		Waits: []history.Wait{{Fault: 1, Length: time.Second}}, Allow: []string{"stale read"}, Forbid: []string{"lost commit"},
 	}
-	for field, value := range reflect.ValueOf(&want).Elem().Fields() {
-		switch {
-		case !value.IsZero():
+	for i, field := range want.Fields() {
+		switch value := reflect.ValueOf(field.Pointer).Elem(); {
+		case field.IsSet():
 		case value.Kind() == reflect.String:
-			value.SetString(field.Name)
+			value.SetString(field.Flag)
 		default:
-			value.Set(reflect.ValueOf(field.Index[0]).Convert(field.Type))
+			value.Set(reflect.ValueOf(i + 1).Convert(value.Type()))
 		}
 	}
 	var flags trialFlags

@@ -9,9 +9,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -36,10 +36,10 @@ func TestBothWorlds(t *testing.T) {
 	}
 	for _, world := range []cluster.World{docker.World(), sim.World()} {
 		t.Run(world.Name(), func(t *testing.T) {
-			hunt.Check(t, harness.Trial{
+			rashomontest.Hunt(t, harness.Trial{
 				Target: target, World: world, Workload: workloads.Register{}, Nemesis: nemesis.Kills("n3"),
 				Nodes: 3, Concurrency: 3, Rate: 40, Duration: 4 * time.Second, Timeout: 2 * time.Second, Seed: 1,
-			}, hunt.Options{Seeds: 1})
+			}, rashomontest.HuntOptions{Seeds: 1})
 		})
 	}
 }

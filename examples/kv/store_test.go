@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"testing"
 	"time"
 
@@ -14,16 +13,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
-
-// TestMain runs a node if this process is one, which is so in the world of processes.
-func TestMain(m *testing.M) {
-	harness.NodeMain([]harness.System{{Name: "kv", Target: target}})
-	os.Exit(m.Run())
-}
 
 // target is the store; with the option "reads=local", that with the bug.
 func target(options string) (harness.Target, error) {
@@ -63,13 +56,13 @@ func trial(world cluster.World, options string) harness.Trial {
 }
 
 // In virtual time, that takes about a second.
-func TestLinearizable(t *testing.T) { harness.Check(t, trial(sim.World(), "")) }
+func TestLinearizable(t *testing.T) { rashomontest.Run(t, trial(sim.World(), "")) }
 
 // Each seed chooses its own faults, cluster size and request rate. A failure would be shrunk, saved
 // under testdata and replayed first from then on. Without Seed, each run tries new seeds.
 func TestHunt(t *testing.T) {
 	store, _ := target("")
-	hunt.Check(t, harness.Trial{Target: store, Seed: 99870}, hunt.Options{Seeds: 20})
+	rashomontest.Hunt(t, harness.Trial{Target: store, Seed: 99870}, rashomontest.HuntOptions{Seeds: 20})
 }
 
 // The same nodes run as processes, in real time.
@@ -77,13 +70,13 @@ func TestLinearizableAsProcesses(t *testing.T) {
 	trial := trial(process.World(), "")
 	trial.Quiet, trial.Duration, trial.Recovery = 2*time.Second, 4*time.Second, 2*time.Second
 	trial.Timeout = time.Second // a busy machine answers late
-	harness.Check(t, trial)
+	rashomontest.Run(t, trial)
 }
 
 func TestLocalReadsAreStale(t *testing.T) {
 	trial := trial(sim.World(), "reads=local")
 	trial.Target.Claim.Expect = []string{"stale read"}
-	if result := harness.Check(t, trial); result.StaleReads.Certain == 0 {
+	if result := rashomontest.Run(t, trial); result.StaleReads.Certain == 0 {
 		t.Error("no stale read was found")
 	}
 }

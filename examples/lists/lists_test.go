@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/nemesis"
-	"github.com/rashomon-io/rashomon/reports/runreport"
+	"github.com/rashomon-io/rashomon/rashomontest"
 )
 
 // trial is one of the store with some options, of which the primary compacts its log
@@ -25,18 +25,18 @@ func trial(t *testing.T, options string) harness.Trial {
 		Target: store, Workload: appends, Nemesis: faults, Nodes: 3, Duration: 8 * time.Second,
 		Rate: 300, Concurrency: 6, // so many appends at most may be of unknown outcome after a kill
 		Timeout: 10 * time.Second, // none is because a disk is busy: clients notice a kill at once
-		Dir:     t.ArtifactDir(), Progress: t.Output(), Report: runreport.Write,
+		Dir:     t.ArtifactDir(), Progress: t.Output(),
 	}
 }
 
-func TestListsAreLinearizable(t *testing.T) { harness.Check(t, trial(t, "")) }
+func TestListsAreLinearizable(t *testing.T) { rashomontest.Run(t, trial(t, "")) }
 
 // Backups lag behind, which the target's claim admits. What was acknowledged is there
 // in the end, which the claim does not take back.
 func TestOwnReadsAreStale(t *testing.T) {
 	trial := trial(t, "reads=own")
 	trial.Nemesis = nemesis.With(compaction)
-	result := harness.Check(t, trial)
+	result := rashomontest.Run(t, trial)
 	if !slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return v.Anomaly == anomaly.Disorder }) {
 		t.Error("no stale read was found")
 	}

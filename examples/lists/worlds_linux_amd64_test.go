@@ -8,8 +8,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/rashomontest"
 )
 
 // The system keeps its claim in real time and in the simulation.
@@ -21,10 +21,10 @@ func TestBothWorlds(t *testing.T) {
 	server() // the simulation cannot build it
 	for _, world := range []cluster.World{process.World(), sim.World()} {
 		t.Run(world.Name(), func(t *testing.T) {
-			hunt.Check(t, harness.Trial{
+			rashomontest.Hunt(t, harness.Trial{
 				Target: store, World: world, Workload: appends, Nemesis: nemesis.Kills("n3"),
 				Nodes: 3, Concurrency: 3, Rate: 40, Duration: 4 * time.Second, Timeout: 2 * time.Second, Seed: 1,
-			}, hunt.Options{Seeds: 1})
+			}, rashomontest.HuntOptions{Seeds: 1})
 		})
 	}
 }

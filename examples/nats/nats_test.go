@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -24,7 +25,7 @@ func TestBucketHasStaleReads(t *testing.T) {
 	target.Claim = history.Claim{CAP: "CP", Expect: anomaly.OfLoss()}
 	partitions := nemesis.Partitions("follower:reset")
 	partitions.Interval = 4 * time.Second
-	result := harness.Check(t, harness.Trial{
+	result := rashomontest.Run(t, harness.Trial{
 		Target: target, Workload: workloads.Register{ReadPercent: 90}, Nemesis: partitions,
 		Nodes: 3, Concurrency: 24, Rate: 300, Duration: 12 * time.Second, Timeout: time.Second,
 	})

@@ -20,7 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/nemesis"
-	"github.com/rashomon-io/rashomon/reports/runreport"
+	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -51,13 +51,12 @@ func TestKilledRedisLosesCommits(t *testing.T) {
 		t.Skip(err)
 	}
 	logging.Disable() // the client's, of refused connections
-	result := harness.Check(t, harness.Trial{
+	result := rashomontest.Run(t, harness.Trial{
 		Target:   target,
 		Workload: workloads.Set{},
 		Nemesis:  nemesis.Kills(),
 		Nodes:    1,
 		Duration: 4 * time.Second,
-		Report:   runreport.Write,
 	})
 	if result.LostCommits.Certain == 0 {
 		t.Error("no lost commit was found")

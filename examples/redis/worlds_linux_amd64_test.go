@@ -8,9 +8,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -20,11 +20,11 @@ func TestBothWorlds(t *testing.T) {
 	testtier.RealTime(t, "runs real servers")
 	for _, world := range []cluster.World{process.World(), sim.World()} {
 		t.Run(world.Name(), func(t *testing.T) {
-			result := hunt.Check(t, harness.Trial{
+			result := rashomontest.Hunt(t, harness.Trial{
 				Target: target, World: world, Workload: workloads.Set{}, Nemesis: nemesis.Kills(),
 				Nodes: 1, Concurrency: 3, Rate: 40, Duration: 4 * time.Second, Timeout: 2 * time.Second, Seed: 1,
-			}, hunt.Options{Seeds: 1})
-			if len(result.Findings) == 0 {
+			}, rashomontest.HuntOptions{Seeds: 1})
+			if len(result.Violations) == 0 {
 				t.Error("no loss was found")
 			}
 		})

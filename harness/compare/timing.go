@@ -11,7 +11,7 @@ import (
 
 // withDefaults fills in the faults and the timing that t does not set, so that no target's defaults apply.
 func withDefaults(t spec.Trial) spec.Trial {
-	fixed := spec.Trial{Rate: DefaultRate, Warmup: experiment.DefaultWarmup, Duration: DefaultDuration, Recovery: experiment.DefaultRecovery}
+	fixed := spec.Trial{Rate: DefaultRate, Quiet: experiment.DefaultWarmup, Duration: DefaultDuration, Recovery: experiment.DefaultRecovery}
 	if t.Replay == "" {
 		fixed.Nemesis = spec.DefaultNemesis
 		if len(t.Waits) == 0 {
@@ -44,7 +44,7 @@ func (s System) openTrial(seed uint64) (harness.Trial, error) {
 	asked := s.asked()
 	restore(&trial.Rate, DefaultRate, asked.Rate)
 	restore(&trial.Timeout, trial.Target.Defaults.Timeout, asked.Timeout)
-	restore(&trial.Quiet, experiment.DefaultWarmup, asked.Warmup)
+	restore(&trial.Quiet, experiment.DefaultWarmup, asked.Quiet)
 	restore(&trial.Duration, DefaultDuration, asked.Duration)
 	restore(&trial.Recovery, experiment.DefaultRecovery, asked.Recovery)
 	if schedule, ok := trial.Nemesis.(nemesis.Schedule); ok {
@@ -64,8 +64,8 @@ func restore[T comparable](field *T, byDefault, asked T) {
 // withTiming returns the trial with the seed, faults and timing that the experiment has chosen.
 func withTiming(trial harness.Trial, timing spec.Trial) (_ harness.Trial, err error) {
 	trial.Seed, trial.Rate, trial.Timeout = timing.Seed, timing.Rate, timing.Timeout
-	trial.Nodes, trial.Timeouts.Settle = cmp.Or(timing.Nodes, trial.Nodes), cmp.Or(timing.SettleTimeout, trial.Timeouts.Settle)
-	trial.Quiet, trial.Duration, trial.Recovery = timing.Warmup, timing.Duration, timing.Recovery
+	trial.Nodes, trial.Timeouts.Settle = cmp.Or(timing.Nodes, trial.Nodes), cmp.Or(timing.Timeouts.Settle, trial.Timeouts.Settle)
+	trial.Quiet, trial.Duration, trial.Recovery = timing.Quiet, timing.Duration, timing.Recovery
 	schedule, isSchedule := trial.Nemesis.(nemesis.Schedule)
 	switch {
 	case timing.Nemesis != "":

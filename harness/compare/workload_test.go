@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/compare"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -42,7 +42,7 @@ func TestEveryEntryPointChoosesASupportedWorkload(t *testing.T) {
 		if trial, err := partialTargets.Resolve(ctx, spec.Trial{Target: target}); err != nil || trial.Workload.Name() != want {
 			t.Errorf("run %s: got %v, %v; want %s", target, trial.Workload, err, want)
 		}
-		if _, trial, err := hunt.Resolve(ctx, spec.Trial{Target: target}, partialTargets); err != nil || trial.Workload.Name() != want {
+		if _, trial, err := mix.Resolve(ctx, spec.Trial{Target: target}, partialTargets); err != nil || trial.Workload.Name() != want {
 			t.Errorf("hunt %s: got %v, %v; want %s", target, trial.Workload, err, want)
 		}
 		campaign, err := runner.New(ctx, partialTargets, runner.Options{Targets: []string{target}})

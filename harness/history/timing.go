@@ -36,32 +36,15 @@ const (
 	ForService  = "service"
 )
 
-// Timeouts limit how long the harness waits for the system. A zero field selects the default.
+// Timeouts are the harness.Timeouts that a trial was given. A zero field means the default.
 type Timeouts struct {
-	// Start limits the time from starting the nodes until the cluster is ready and prepared.
-	// The default is 3 minutes, or what the services' health checks allow if that is longer.
-	Start time.Duration `json:"start_ns,omitempty"`
-	// Ready limits one readiness check, per node. By default the limit begins at 500 ms for
-	// the whole cluster and doubles whenever a check reaches it, up to 10 s per node.
-	Ready time.Duration `json:"ready_ns,omitempty"`
-	// Leader limits one query for the leader. The default is three times what a query takes
-	// on the healthy cluster, and at least 500 ms.
-	Leader time.Duration `json:"leader_ns,omitempty"`
-	// Failover limits how long a paced schedule waits at a time, for a failover or for
-	// service. The default is 45 s.
-	Failover time.Duration `json:"failover_ns,omitempty"`
-	// Recovery limits the time from healing the last fault until every node serves again. The
-	// default is 1 minute, or twice the start time if that is longer; a restarted node
-	// that does not accept connections yet first gets up to Start.
-	Recovery time.Duration `json:"recovery_ns,omitempty"`
-	// Membership limits the time for the cluster to agree that a node joins or leaves. The
-	// default is 20 s, or twice the start time if that is longer.
+	Start      time.Duration `json:"start_ns,omitempty"`
+	Ready      time.Duration `json:"ready_ns,omitempty"`
+	Leader     time.Duration `json:"leader_ns,omitempty"`
+	Failover   time.Duration `json:"failover_ns,omitempty"`
+	Recovery   time.Duration `json:"recovery_ns,omitempty"`
 	Membership time.Duration `json:"membership_ns,omitempty"`
-	// Settle limits how long the final reads are repeated without any progress, while acknowledged
-	// updates are missing or nodes disagree. What is still missing then is lost. The default is 10 s.
-	// If the claim allows updates to be late and requires them to arrive, it is up to 5 minutes in simulation, and
-	// a real replica that is behind gets until 70 s after the last fault.
-	Settle time.Duration `json:"settle_ns,omitempty"`
+	Settle     time.Duration `json:"settle_ns,omitempty"`
 }
 
 // Derived lists the settings of a [Manifest] that the harness chose by observing the system.

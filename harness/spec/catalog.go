@@ -16,7 +16,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
@@ -99,8 +98,7 @@ func (t Trial) WithDefaults(d harness.Defaults) Trial {
 		d.Interval = 0
 	}
 	d.Timeouts = harness.Timeouts{}
-	settings.Fill(t.values(), settings.InDefaults(&d))
-	return t
+	return t.Or(Trial{Workload: d.Workload, Nemesis: d.Nemesis, Interval: d.Interval, Parameters: d.Parameters})
 }
 
 // Resolve returns the trial that the run command would run for t. It chooses a seed if t has none.
@@ -312,8 +310,7 @@ func (c Catalog) applySettings(t Trial, trial harness.Trial) (_ harness.Trial, e
 	if err != nil {
 		return trial, err
 	}
-	merged := t.Or(Trial{Settings: trial.Settings})
-	settings.Override(settings.InTrial(&trial), merged.values())
+	t.Override(&trial)
 	if _, err := trial.Target.ResolveSettings(trial.Settings); err != nil {
 		return trial, fmt.Errorf("--set: %w", err)
 	}

@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -39,8 +39,14 @@ func (t Trial) WithReplayed() (Trial, error) {
 		return t, fmt.Errorf("--replay: %w", err)
 	}
 	m.Source.Resolve(filepath.Dir(path), &m.File, &m.WorkloadFile)
-	recorded := Trial{Target: m.Asked(), Workload: cmp.Or(m.WorkloadFile, m.Workload)}
-	settings.Copy(recorded.values(), settings.InManifest(&m))
+	recorded := Trial{
+		Target:     m.Asked(),
+		Workload:   cmp.Or(m.WorkloadFile, m.Workload),
+		World:      m.World,
+		Parameters: harness.ParametersOf(m),
+		Engine:     checker.Engine(m.Engine),
+		Seed:       m.Seed,
+	}
 	if name, _, _ := strings.Cut(t.Target, ":"); name != "" && name != m.Target && (m.File == "" || !yamlfile.HasExtension(name)) {
 		recorded.Settings = nil // they belong to another target
 	}
@@ -70,7 +76,7 @@ func (t Trial) withReplayedDuration() (Trial, error) {
 // changesReplay reports whether t differs from the replayed run in anything that affects its history.
 func (t Trial) changesReplay() bool {
 	recorded, err := Trial{Replay: t.Replay}.WithReplayed()
-	changes := settings.Compare(settings.Values(t), settings.Values(recorded))
+	changes := t.ChangesFrom(recorded)
 	return err != nil || filepath.Base(t.Replay) != history.NemesisFile || changes.Target || changes.Run
 }
 

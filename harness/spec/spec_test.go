@@ -32,7 +32,7 @@ func catalogOf(target harness.Target) Catalog {
 }
 
 func TestRepeatCommandHasTheChosenTiming(t *testing.T) {
-	trial, err := catalogOf(store).Resolve(t.Context(), Trial{Target: "store", Nodes: 3, Warmup: time.Second, Seed: 7})
+	trial, err := catalogOf(store).Resolve(t.Context(), Trial{Target: "store", Nodes: 3, Quiet: time.Second, Seed: 7})
 	if err != nil {
 		t.Fatal(err)
 	}

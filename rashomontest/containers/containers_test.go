@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
@@ -84,7 +85,10 @@ func TestImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	harness.Check(t, harness.Trial{Target: target, Workload: workloads.Register{}, Nemesis: nemesis.Kills("one"), Nodes: 3, Rate: 50, Duration: 4 * time.Second, Dir: dir})
+	trial := harness.Trial{Target: target, Workload: workloads.Register{}, Nemesis: nemesis.Kills("one"), Nodes: 3, Rate: 50, Duration: 4 * time.Second, Dir: dir}
+	if _, result, err := harness.Run(t.Context(), trial); err != nil || result.AsClaimed != checker.AsClaimed {
+		t.Fatalf("%s: %v", result.AsClaimed, err)
+	}
 
 	id, err := exec.CommandContext(t.Context(), "docker", "inspect", "--format", "{{.Id}}", image).Output()
 	if err != nil {

@@ -26,7 +26,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/rashomontest"
@@ -157,7 +156,7 @@ func TestSimulatedImageBecomesHealthy(t *testing.T) {
 				t.Fatal(err)
 			}
 			trial := harness.Trial{Target: target, Workload: workloads.Register{}, Nemesis: nemesis.None(), Nodes: 1, Rate: 50, Duration: time.Second, Seed: 1}
-			hunt.Check(t, trial, hunt.Options{Seeds: 2, RepeatEvery: 1})
+			rashomontest.Hunt(t, trial, rashomontest.HuntOptions{Seeds: 2, RepeatEvery: 1})
 		})
 	}
 }

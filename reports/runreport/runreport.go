@@ -1,7 +1,7 @@
 // Package runreport writes the HTML report of a run or a comparison. Importing it adds no requirement
 // to a module that already uses the harness:
 //
-//	harness.Check(t, harness.Trial{ /* ... */ Report: runreport.Write})
+//	harness.Run(ctx, harness.Trial{ /* ... */ Report: runreport.Write})
 //
 // Package reports adds text reports and campaigns, and their dependencies.
 package runreport
@@ -32,7 +32,7 @@ func WriteRun(run *history.Run, result checker.Result) error {
 	return view.WriteText(view.Enter(view.Entry{Run: run, Result: result}))
 }
 
-// WriteHunt writes the page of a hunt. It is for package hunt, which calls it if its Options.Report is set.
+// WriteHunt writes the page of a hunt.
 //
 // Deprecated: For Rashomon's own use. Its argument has an internal type.
 func WriteHunt(path string, hunt findings.Hunt) error { return view.WriteHunt(path, hunt) }

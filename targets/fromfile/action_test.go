@@ -71,7 +71,7 @@ func resolve(t *testing.T, trial spec.Trial) harness.Trial {
 	t.Helper()
 	resolved, err := spec.Catalog{Target: Target}.Resolve(t.Context(), trial.Or(spec.Trial{
 		Workload: "set", Nodes: 1, Seed: 1, Rate: 100, Timeout: 5 * time.Second,
-		Warmup: 300 * time.Millisecond, Duration: time.Second, Recovery: 200 * time.Millisecond,
+		Quiet: 300 * time.Millisecond, Duration: time.Second, Recovery: 200 * time.Millisecond,
 	}))
 	if err != nil {
 		t.Fatal(err)

@@ -1,14 +1,12 @@
 package fromfile
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
 )
 
 func TestWarmupAndItsOlderName(t *testing.T) {
@@ -25,19 +23,16 @@ func TestWarmupAndItsOlderName(t *testing.T) {
 }
 
 func TestEveryDefaultHasAKey(t *testing.T) {
-	for field := range reflect.TypeFor[spec.Trial]().Fields() {
-		if setting, _ := reflect.TypeFor[settings.Values]().FieldByName(field.Name); setting.Tag.Get("defaults") == "" {
-			continue
+	keys := map[string]string{"workload": "register", "nemesis": "kill", "nodes": "3", "concurrency": "3", "rate": "3"}
+	for _, field := range new(spec.Trial).Fields() {
+		if _, isTime := field.Pointer.(*time.Duration); isTime && field.Flag != "check-time" && field.Flag != "sync-time" {
+			keys[field.Flag] = "3s"
 		}
-		key := field.Tag.Get("flag")
-		value := map[string]string{"workload": "register", "nemesis": "kill"}[key]
-		if field.Type == reflect.TypeFor[time.Duration]() {
-			value = "3s"
-		} else if value == "" {
-			value = "3"
-		}
+	}
+	for key, value := range keys {
 		target, err := Target(write(t, minimal+"trial: {"+key+": "+value+"}"))
-		got := spec.Trial(settings.Of(settings.InDefaults(&target.Defaults))).Flags()
+		d := target.Defaults
+		got := spec.Trial{Workload: d.Workload, Nemesis: d.Nemesis, Interval: d.Interval, Parameters: d.Parameters}.Flags()
 		if err != nil || !slices.Equal(got, []string{"--" + key, value}) {
 			t.Errorf("%s: %s gives %q, %v", key, value, got, err)
 		}

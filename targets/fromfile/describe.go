@@ -20,14 +20,7 @@ var dialect = description.Dialect{
 		Nodes: "count", Port: "port", ExtraPorts: "ports",
 		Restart: "restart", StopSignal: "stop-signal", StopGracePeriod: "stop-grace-period",
 	},
-	ExtraPortsFollowMain: true,
-	ChecksUnusedPolicy:   true,
-	LeaderOnlyAdvice:     `add "leader-only: true"`,
-	IsFatal:              isBroken,
-	AsksStoppedNodes:     true,
-	NoLeaderIsError:      true,
-	WorldFollowsFaults:   true,
-	SetsLeader:           true,
+	LeaderOnlyAdvice: `add "leader-only: true"`,
 }
 
 // explainProblem returns the error of a problem, with the keys that lead to it, or nil.
@@ -58,8 +51,11 @@ func (s *system) describe() description.System {
 	d := s.describeRoles()
 	d.Target = s.settingsOfTarget()
 	d.Readiness = s.describeReadiness()
+	d.Readiness.IsFatal = isBroken
 	d.Load = description.Load{Client: s.hasClient(), Drivers: s.Drivers != nil}
 	d.Worlds = s.describeWorlds()
+	d.Worlds.FollowFaults = true
+	d.Membership = s.describeMembership()
 	d.InstallClients = s.install()
 	return d
 }
@@ -74,6 +70,8 @@ func (s *system) describeRoles() description.System {
 		Port:    s.Port,
 		Policy:  policyOf(s.Restart, s.StopSignal, s.StopGracePeriod),
 		Leader:  s.leaderQuery(s.Leader),
+
+		Readiness: description.Readiness{IsFatal: isBroken},
 	}
 }
 

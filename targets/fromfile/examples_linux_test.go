@@ -26,7 +26,7 @@ func TestExamplesWithOwnAddresses(t *testing.T) {
 			t.Parallel()
 			trial, err := spec.Catalog{Target: Target}.Resolve(t.Context(), spec.Trial{
 				Target: "../../examples/files/" + file, Nemesis: "partition:n3:silent:for=always", Interval: 500 * time.Millisecond, Seed: 1,
-				Rate: 20, Timeout: 2 * time.Second, Warmup: time.Second, Duration: 3 * time.Second, Recovery: time.Second,
+				Rate: 20, Timeout: 2 * time.Second, Quiet: time.Second, Duration: 3 * time.Second, Recovery: time.Second,
 			})
 			if err != nil {
 				t.Fatal(err)

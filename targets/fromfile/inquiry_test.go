@@ -54,7 +54,7 @@ func TestInquiries(t *testing.T) {
 	if err := target.Ready(t.Context(), c); err != nil {
 		t.Error(err)
 	}
-	if leader, err := target.Leader(t.Context(), c); leader != "n2" || err != nil {
+	if leader, err := leaderOf(t, target, c); leader != "n2" || err != nil {
 		t.Errorf("%q leads, %v; want n2", leader, err)
 	}
 	named := strings.Replace(leads, "value=7", `value='"n3"'`, 1)
@@ -64,7 +64,7 @@ func TestInquiries(t *testing.T) {
 	if target, err = Target(path); err != nil { // with a program of its own
 		t.Fatal(err)
 	}
-	if leader, err := target.Leader(t.Context(), c); err == nil || !strings.Contains(err.Error(), `n2: invalid term "n3"`) {
+	if leader, err := leaderOf(t, target, c); err == nil || !strings.Contains(err.Error(), `n2: invalid term "n3"`) {
 		t.Errorf("%q leads, %v; want an error", leader, err)
 	}
 }

@@ -13,11 +13,11 @@ import (
 )
 
 // leaderQuery translates a leader key. It returns nil if that is not set.
-func (s *system) leaderQuery(key inquiry) description.LeaderQuery {
+func (s *system) leaderQuery(key inquiry) *description.LeaderQuery {
 	if key == (inquiry{}) {
 		return nil
 	}
-	return func(ctx context.Context, c cluster.Cluster, node cluster.Node) ([]harness.Leadership, error) {
+	ask := func(ctx context.Context, c cluster.Cluster, node cluster.Node) ([]harness.Leadership, error) {
 		words, err := s.askLeader(ctx, c, node, key)
 		if errors.Is(err, harness.ErrPrecondition) { // The answer is no.
 			return nil, nil
@@ -26,6 +26,12 @@ func (s *system) leaderQuery(key inquiry) description.LeaderQuery {
 		}
 		return parseClaims(node, words)
 	}
+	return &description.LeaderQuery{Ask: ask, AtMainPort: key.step != nil && key.step.goesToMainPort()}
+}
+
+// goesToMainPort reports whether the step is a request to a node's own address.
+func (s *step) goesToMainPort() bool {
+	return (!s.HTTP.isEmpty() || len(s.Redis) > 0) && s.Address.source == ""
 }
 
 // askLeader returns the words of a node's answer after ok.

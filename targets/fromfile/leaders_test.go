@@ -2,12 +2,11 @@ package fromfile
 
 import (
 	"fmt"
-	"maps"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
@@ -17,23 +16,21 @@ func TestLeaderPerShard(t *testing.T) {
 		nodes.addresses = append(nodes.addresses, serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, shards) }))
 	}
 	target := nodes.target("client: [ask]\nleader: {http: GET /}")
-	want := []cluster.Node{"n2", "n3"}
-	if leaders, err := target.Leaders(t.Context(), nodes); !slices.Equal(leaders, want) {
-		t.Errorf("leaders %v, %v; want %v", leaders, err, want)
-	}
-	chosen := map[cluster.Node]bool{}
-	for range 80 { // A shard is missed with a probability below 1e-9.
-		leader, err := target.Leader(t.Context(), nodes)
-		if err != nil {
-			t.Fatal(err)
-		}
-		chosen[leader] = true
-	}
-	if got := slices.Sorted(maps.Keys(chosen)); !slices.Equal(got, want) {
-		t.Errorf("faults would aim at %v, want %v", got, want)
+	const want = "[{n2 a 5} {n1 a 4} {n3 b 2} {n2 c 1}]"
+	if claims, err := target.Leaderships(t.Context(), nodes); fmt.Sprint(claims) != want {
+		t.Errorf("claims %v, %v; want %s", claims, err, want)
 	}
 	nodes.addresses = nodes.addresses[3:]
-	if _, err := target.Leader(t.Context(), nodes); err == nil || !strings.Contains(err.Error(), "SHARD=TERM") {
+	if _, err := target.Leaderships(t.Context(), nodes); err == nil || !strings.Contains(err.Error(), "SHARD=TERM") {
 		t.Errorf("an invalid term: %v", err)
 	}
+}
+
+// leaderOf returns the node of the target's first claim to lead.
+func leaderOf(t *testing.T, target harness.Target, c cluster.Cluster) (cluster.Node, error) {
+	claims, err := target.Leaderships(t.Context(), c)
+	if err != nil {
+		return "", err
+	}
+	return claims[0].Node, nil
 }

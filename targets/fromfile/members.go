@@ -2,13 +2,11 @@ package fromfile
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/feature/description"
 )
 
 // members say how nodes join and leave.
@@ -19,81 +17,29 @@ type members struct {
 	List  step   `json:"list" jsonschema:"step that lists the members: answer ok followed by their names or addresses; append =ID to each to set {{.Member.ID}} for leave"`
 }
 
-// join is harness.Target.Join. The node itself must say that it is a member: many a system lets
-// nobody else join before.
-func (s *system) join(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
-	if err := s.change(ctx, c, node, true, &s.Members.Join); err != nil {
+// describeMembership returns nil if the file has no members key.
+func (s *system) describeMembership() *description.Membership {
+	if s.Members == nil {
+		return nil
+	}
+	return &description.Membership{
+		Role: s.Members.Role, Add: s.memberChange(&s.Members.Join), Remove: s.memberChange(&s.Members.Leave),
+		List: func(ctx context.Context, c cluster.Cluster, at cluster.Node) ([]description.Member, error) {
+			nodes, ids, err := s.listed(ctx, c, at)
+			return xslices.Map(nodes, func(node cluster.Node) description.Member { return description.Member{Node: node, ID: ids[node]} }), err
+		},
+	}
+}
+
+func (s *system) memberChange(how *step) description.MemberChange {
+	return func(ctx context.Context, c cluster.Cluster, at cluster.Node, changed description.Member) error {
+		a := s.newAsker(c)
+		defer a.close()
+		q := s.question(c, at)
+		q.Member = member{changed.Node, s.addresses()[changed.Node], changed.ID}
+		_, err := a.ask(ctx, how, q)
 		return err
 	}
-	if err := c.Start(ctx, node); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, memberTimeout(ctx))
-	defer cancel()
-	known, err := s.members(ctx, c, node)
-	if err == nil && !slices.Contains(known, node) {
-		err = fmt.Errorf("the member list on %s is still [%s]", node, strings.Join(known, " "))
-	}
-	return err
-}
-
-// leave is harness.Target.Leave.
-func (s *system) leave(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
-	return s.change(ctx, c, node, false, &s.Members.Leave)
-}
-
-// memberPatience is with one member, as the next one may answer.
-const memberPatience = time.Second
-
-// memberTimeout grows with the time that the harness allows for the whole call.
-func memberTimeout(ctx context.Context) time.Duration {
-	const share = 5
-	deadline, _ := ctx.Deadline()
-	return max(memberPatience, time.Until(deadline)/share)
-}
-
-// change returns nil once another member than the node says that it is one, or is none.
-func (s *system) change(ctx context.Context, c cluster.Cluster, node cluster.Node, wanted bool, how *step) error {
-	var errs []error
-	for _, at := range c.Nodes() {
-		if at == node {
-			continue
-		}
-		known, err := s.changeAt(ctx, c, at, node, wanted, how)
-		switch {
-		case err != nil:
-			errs = append(errs, fmt.Errorf("%s: %w", at, err))
-		case slices.Contains(known, node) == wanted:
-			return nil
-		default:
-			return fmt.Errorf("the member list on %s is still [%s]", at, strings.Join(known, " "))
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// changeAt has one member make the change, unless that is done, and returns whom it knows then.
-func (s *system) changeAt(ctx context.Context, c cluster.Cluster, at, node cluster.Node, wanted bool, how *step) ([]cluster.Node, error) {
-	ctx, cancel := context.WithTimeout(ctx, memberTimeout(ctx))
-	defer cancel()
-	known, ids, err := s.listed(ctx, c, at)
-	if err != nil || slices.Contains(known, node) == wanted {
-		return known, err
-	}
-	a := s.newAsker(c)
-	defer a.close()
-	q := s.question(c, at)
-	q.Member = member{node, s.addresses()[node], ids[node]}
-	if _, err := a.ask(ctx, how, q); err != nil {
-		return nil, err
-	}
-	return s.members(ctx, c, at)
-}
-
-// members is harness.Target.Members.
-func (s *system) members(ctx context.Context, c cluster.Cluster, node cluster.Node) ([]cluster.Node, error) {
-	nodes, _, err := s.listed(ctx, c, node)
-	return nodes, err
 }
 
 // listed returns the members, and their own IDs where the system has such, as the node believes.

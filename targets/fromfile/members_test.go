@@ -89,7 +89,7 @@ func TestLeaderWhileNodesJoin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if leader, err := target.Leader(t.Context(), grows{three{web: web{address: server.Listener.Addr().String()}}, new(int)}); leader != "n1" || err != nil {
+	if leader, err := leaderOf(t, target, grows{three{web: web{address: server.Listener.Addr().String()}}, new(int)}); leader != "n1" || err != nil {
 		t.Errorf("%q leads, %v", leader, err)
 	}
 }
@@ -160,7 +160,7 @@ members:
 		}
 	})
 	known("n1")
-	if leader, err := target.Leader(t.Context(), c); err != nil || leader != "n2" {
+	if leader, err := leaderOf(t, target, c); err != nil || leader != "n2" {
 		t.Errorf("%s leads, %v; want n2", leader, err)
 	}
 }

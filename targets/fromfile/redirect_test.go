@@ -165,7 +165,7 @@ func TestRedisRedirects(t *testing.T) {
 		t.Errorf("without redirects: %s, want fail", got)
 	}
 	target := nodes.target(`client: [ask]` + "\n" + `leader: {redis: [GET, moved]}`)
-	if leaders, err := target.Leaders(t.Context(), nodes); !slices.Equal(leaders, []cluster.Node{"n2"}) {
+	if leaders, err := target.Leaderships(t.Context(), nodes); len(leaders) != 1 || leaders[0].Node != "n2" {
 		t.Errorf("leaders %v, %v; a node that redirects does not lead", leaders, err)
 	}
 }

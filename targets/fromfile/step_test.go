@@ -266,7 +266,7 @@ func works(t *testing.T, file string, world cluster.World, nodes int, samplers .
 		t.Fatal(err)
 	}
 	found, err := harness.Examine(t.Context(), harness.Trial{Target: target, World: world, Nodes: nodes, Timeout: 5 * time.Second, Dir: t.TempDir()}, samplers)
-	if err != nil || target.Leader != nil && found.Leader == "" || found.Return <= 0 {
+	if err != nil || target.Leaderships != nil && found.Leader == "" || found.Return <= 0 {
 		t.Fatalf("%v: %+v", err, found)
 	}
 	for _, look := range found.Looks {

@@ -89,10 +89,6 @@ func (s *system) settingsOfTarget() harness.Target {
 	target.LogPatterns, target.IgnoreLogs = xslices.Map(f.Logs.Patterns, compiled), xslices.Map(f.Logs.Ignore, compiled)
 	target.Services.HostNames = f.HostNames
 	target.Notes = append(target.Notes, f.notes...)
-	if f.Members != nil {
-		target.Join, target.Leave, target.Members = s.join, s.leave, s.members
-		target.MembersRole = f.Members.Role
-	}
 	if f.Client.program == nil {
 		if steps := f.Client.steps; steps[history.CompareAndSet] == nil && (steps.haveRegisters() || f.Database == nil) {
 			target.Lacks = []history.Kind{history.CompareAndSet}

@@ -141,7 +141,7 @@ func TestBypassMovesTrialToNamespaces(t *testing.T) {
 	} {
 		trial, err := resolveFile(t,
 			`program: [SELF, test-advertiser, "{{.Listen}}", "{{.Peers.n1}}", `+test.peers+"]\n"+`ready: {run: [SELF, test-follower, "{{.Address}}"], answer: ok}`,
-			spec.Trial{World: test.asked, Nodes: 2, Nemesis: "partition", Warmup: brief, Duration: brief, Recovery: brief, Timeout: time.Second, RecoveryTimeout: time.Second})
+			spec.Trial{World: test.asked, Nodes: 2, Nemesis: "partition", Quiet: brief, Duration: brief, Recovery: brief, Timeout: time.Second, Timeouts: harness.Timeouts{Recovery: time.Second}})
 		if err != nil {
 			t.Fatal(err)
 		}

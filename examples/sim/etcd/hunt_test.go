@@ -5,15 +5,15 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/hunt"
+	"github.com/rashomon-io/rashomon/rashomontest"
 )
 
 // Each seed chooses its own faults, cluster size and load.
 func TestHunt(t *testing.T) {
-	hunt.Check(t, harness.Trial{Target: Target(""), Seed: 1}, options())
+	rashomontest.Hunt(t, harness.Trial{Target: Target(""), Seed: 1}, options())
 }
 
 // options are defaults, which flags such as -rashomon.seeds override.
-func options() hunt.Options {
-	return hunt.Options{Seeds: 10, Parallel: flag.Lookup("test.parallel").Value.(flag.Getter).Get().(int)}
+func options() rashomontest.HuntOptions {
+	return rashomontest.HuntOptions{Seeds: 10, Parallel: flag.Lookup("test.parallel").Value.(flag.Getter).Get().(int)}
 }

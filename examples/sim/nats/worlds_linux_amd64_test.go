@@ -8,8 +8,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -17,10 +17,10 @@ import (
 func TestBothWorlds(t *testing.T) {
 	for _, world := range []cluster.World{process.World(), sim.World()} {
 		t.Run(world.Name(), func(t *testing.T) {
-			hunt.Check(t, harness.Trial{
+			rashomontest.Hunt(t, harness.Trial{
 				Target: Target("always"), World: world, Workload: workloads.Set{}, Nemesis: nemesis.Latency(),
 				Nodes: 3, Concurrency: 3, Rate: 40, Duration: 4 * time.Second, Timeout: 2 * time.Second, Seed: 1,
-			}, hunt.Options{Seeds: 1})
+			}, rashomontest.HuntOptions{Seeds: 1})
 		})
 	}
 }

@@ -5,19 +5,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/hunt"
+	"github.com/rashomon-io/rashomon/rashomontest"
 )
 
 func TestLocalReadsAreStale(t *testing.T) {
 	target := Target(true)
 	target.Claim.Expect = []string{string(anomaly.StaleRead), string(anomaly.Disorder)}
-	result := hunt.Check(t, harness.Trial{Target: target, Seed: 1}, hunt.Options{Seeds: 10})
-	for _, finding := range result.Findings {
-		for _, example := range append(finding.Others, finding.Example) {
-			if example.Violation.Anomaly == anomaly.StaleRead {
-				return
-			}
-		}
+	result := rashomontest.Hunt(t, harness.Trial{Target: target, Seed: 1}, rashomontest.HuntOptions{Seeds: 10})
+	if !result.Found(anomaly.StaleRead) {
+		t.Errorf("found no %s", anomaly.StaleRead)
 	}
-	t.Errorf("found no %s", anomaly.StaleRead)
 }

@@ -51,7 +51,7 @@ type Options struct {
 	// line only if that gives a zero value, such as --fail-fast=false.
 	TrialFlags []string
 
-	// Hunt makes each cell a hunt: its seeds choose whatever is not set, as in package hunt, and the default world
+	// Hunt makes each cell a hunt: its seeds choose whatever is not set, as in the hunt command, and the default world
 	// is the simulation. A hunt learns from the earlier trials of the same process, so what a seed runs depends on
 	// the shard and on resuming. Each recorded run has the command that repeats it.
 	Hunt bool

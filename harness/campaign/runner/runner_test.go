@@ -53,7 +53,7 @@ func TestMain(m *testing.M) {
 func shortCampaign(t *testing.T, targets ...string) Options {
 	return Options{
 		Targets: targets, Nemeses: []string{"partition"}, Seeds: 2, Seed: 1, Dir: t.TempDir(),
-		Trial: spec.Trial{Nodes: 3, Rate: 200, Warmup: 100 * time.Millisecond, Duration: time.Second},
+		Trial: spec.Trial{Nodes: 3, Rate: 200, Quiet: 100 * time.Millisecond, Duration: time.Second},
 	}
 }
 
@@ -141,7 +141,7 @@ func TestReleasedCampaignResumesAndMerges(t *testing.T) {
 	options := Options{
 		ID: "nightly-1", Seeds: 3, Parallel: 2, Dir: t.TempDir(),
 		Targets: []string{"lww", "raft:reads=any"}, Workloads: []string{"register"}, Nemeses: []string{"partition"}, Worlds: []string{"process"},
-		Trial: spec.Trial{Nodes: 3, Concurrency: 3, Rate: 25, Warmup: 500 * time.Millisecond, Duration: 2 * time.Second, Recovery: 2 * time.Second, Interval: time.Second},
+		Trial: spec.Trial{Nodes: 3, Concurrency: 3, Rate: 25, Quiet: 500 * time.Millisecond, Duration: 2 * time.Second, Recovery: 2 * time.Second, Interval: time.Second},
 	}
 	if err := os.CopyFS(options.Dir, os.DirFS("../../../cmd/command/testdata/releases/c37197a/campaign")); err != nil {
 		t.Fatal(err)
@@ -172,7 +172,7 @@ func TestReleasedCampaignResumesAndMerges(t *testing.T) {
 
 func TestStoredPlan(t *testing.T) {
 	options := Options{Targets: []string{"b", "a"}, Trial: spec.Trial{
-		Consent: "staging", Rate: -1, Warmup: time.Minute, ValueSize: 1024, FailFast: true, Allow: []string{"stale read", "G2-item"},
+		Consent: "staging", Rate: -1, Quiet: time.Minute, ValueSize: 1024, FailFast: true, Allow: []string{"stale read", "G2-item"},
 	}}
 	want := "--target=b --target=a '--allow=stale read' --allow=G2-item --consent=staging --fail-fast=true --quiet=1m0s --rate=-1 --value-size=1024"
 	if got := options.storedPlan(); got != want {

@@ -19,10 +19,9 @@ var soundsLikeStart = regexp.MustCompile(`(?i)\b50[234]\b|unavailable|not ready|
 
 // startPatience returns for how long a load is repeated before the trial, given its latest failure.
 func startPatience(l limits.Limits, failed driverrun.Run) time.Duration {
-	patience := l.AtMost(l.Start, limits.ForClosing)
 	starting := soundsLikeStart.MatchString(failed.Error) || slices.ContainsFunc(failed.Lines, soundsLikeStart.MatchString)
 	if starting || l.Virtual || l.Requested.Start > 0 {
-		return patience
+		return l.Start
 	}
-	return min(patience, unexplainedStart)
+	return min(l.Start, unexplainedStart)
 }

@@ -304,7 +304,7 @@ func (r *Runner) settle(ctx context.Context) {
 	if r.working == nil {
 		return
 	}
-	wait := r.Limits.AtMost(r.untilReplicated()+r.Limits.Cache(), limits.ForFinalReads)
+	wait := r.untilReplicated() + r.Limits.Cache()
 	if wait > limits.Silence && !r.Limits.Virtual {
 		r.Logf("waiting %v for the nodes to settle before the check (--settle-timeout) …", wait.Round(time.Second))
 	}

@@ -108,7 +108,7 @@ func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Re
 		if clean > 0 { // the next round only has to confirm it
 			pause = 0
 		}
-		if cut := f.cannotSettle(progressed-stopped, pause); cut != "" {
+		if cut := f.cannotSettle(progressed - stopped); cut != "" {
 			return 0, amiss, cut
 		}
 		byDefaultInRealTime := f.Limits.Requested.Settle == 0 && !f.Limits.Virtual
@@ -200,22 +200,19 @@ func (f Reads) patience(last settle.Result, progressed time.Duration) time.Durat
 	return limit
 }
 
-// cannotSettle returns why there is no time for a pause and another round, or "". The system was
+// cannotSettle returns why the wait must end, or "". The system was
 // last seen to make progress when it had been given the time catchingUp.
-func (f Reads) cannotSettle(catchingUp, pause time.Duration) string {
+func (f Reads) cannotSettle(catchingUp time.Duration) string {
 	if timeout := f.Limits.CatchUp(true); catchingUp >= limits.MaxSettleTimeouts*timeout {
 		limit := f.Limits.Describe("Settle", timeout)
 		return fmt.Sprintf("the system was still catching up after %d times %s", limits.MaxSettleTimeouts, limit)
-	}
-	if !f.Limits.Virtual && !f.Limits.Fits(pause, limits.ForCheck+time.Second) {
-		return limits.ErrOutOfTime.Error()
 	}
 	return ""
 }
 
 // round issues every worker's final operations once, and adds them to the history if recorded is set.
 func (f Reads) round(ctx context.Context, recorded bool) (round settle.Result, timedOut bool) {
-	ctx, cancel := context.WithTimeout(ctx, f.Limits.AtMost(f.Limits.Final, limits.ForCheck))
+	ctx, cancel := context.WithTimeout(ctx, f.Limits.Final)
 	defer cancel()
 	round = f.Load.FinalRound(ctx, f.Generator, recorded, max(Patience, 2*f.Limits.Client))
 	timedOut = errors.Is(context.Cause(ctx), context.DeadlineExceeded)

@@ -6,14 +6,13 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
 // ReadOnce issues each worker's first final read on a new connection, after a pause and outside the history.
 func (f Reads) ReadOnce(ctx context.Context, timeout time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, f.Limits.AtMost(min(timeout, f.Limits.Final), limits.ForCheck))
+	ctx, cancel := context.WithTimeout(ctx, min(timeout, f.Limits.Final))
 	defer cancel()
 	concurrently.Sleep(ctx, MinPause)
 	f.Load.Reconnect()

@@ -12,7 +12,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -177,7 +176,7 @@ func (w *Watcher) AwaitFirst(ctx context.Context, timeout time.Duration) error {
 
 // AwaitOne waits until each shard has had a leader since the given time, and until rivals have stepped down or outlasted the
 // bound. It records the outcome.
-func (w *Watcher) AwaitOne(ctx context.Context, healed, since, timeout time.Duration, l limits.Limits) {
+func (w *Watcher) AwaitOne(ctx context.Context, healed, since, timeout time.Duration) {
 	began := w.Recorder.Now()
 	for {
 		end, full := w.unsettled(healed, since)
@@ -185,8 +184,6 @@ func (w *Watcher) AwaitOne(ctx context.Context, healed, since, timeout time.Dura
 		settled := end.Detail == "" && len(end.Nodes) == 0
 		if full {
 			end.Reason = fmt.Sprintf("the leaders had changed more than %d times", leadership.MaxSpans)
-		} else if !settled && !l.Fits(minPause, limits.ForFinalReads) {
-			end.Reason = limits.ErrOutOfTime.Error()
 		}
 		if settled || end.Reason != "" || w.Recorder.Now() >= max(began, since)+timeout {
 			w.Recorder.Event(end)

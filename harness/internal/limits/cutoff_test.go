@@ -12,9 +12,6 @@ func TestACutoffShortensOnlyOptionalWaits(t *testing.T) {
 		if !l.Affords(time.Minute) || l.Affords(time.Minute+time.Second) {
 			t.Error("an optional wait must end in time for the final reads, and no sooner")
 		}
-		if !l.Fits(time.Hour, ForFinalReads) {
-			t.Error("a wait that the verdict needs was shortened")
-		}
 	})
 }
 
@@ -26,9 +23,8 @@ func TestSpareTimeEndsBeforeWhatMustFollow(t *testing.T) {
 			want   time.Duration
 		}{
 			{Limits{}, time.Hour},
-			{Limits{Deadline: end}, 50 * time.Second},
 			{Limits{Cutoff: end}, 50 * time.Second},
-			{Limits{Deadline: end, Virtual: true}, time.Hour},
+			{Limits{Cutoff: end, Virtual: true}, time.Hour},
 		} {
 			if got := c.limits.Spare(time.Hour, 10*time.Second); got != c.want {
 				t.Errorf("%+v: got %v, want %v", c.limits, got, c.want)

@@ -4,7 +4,6 @@ package limits
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"time"
 
@@ -15,12 +14,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
-// These are reserved at the end of a trial that has a deadline. Each includes those above it.
-const (
-	ForClosing    = 5 * time.Second
-	ForCheck      = ForClosing + 5*time.Second
-	ForFinalReads = ForCheck + 5*time.Second
-)
+// ForFinalReads is reserved before a cutoff for the final reads, the check and the removal of the cluster.
+const ForFinalReads = 15 * time.Second
 
 const (
 	// Silence is how long a wait may last before it is reported to the user.
@@ -42,16 +37,12 @@ const (
 	maxClockWait    = time.Minute
 )
 
-// ErrOutOfTime is the reason for cutting a wait short at the deadline.
-var ErrOutOfTime = errors.New("go test is about to reach its -timeout")
-
 // Limits are the limits of one trial.
 type Limits struct {
 	Requested history.Timeouts // A zero field asks for the default.
 	Claim     policy.Policy
-	Virtual   bool      // whether the world has virtual time
-	Deadline  time.Time // zero if there is none
-	// Cutoff is when the trial will be interrupted, or zero. Unlike a Deadline, it shortens nothing that a verdict needs.
+	Virtual   bool // whether the world has virtual time
+	// Cutoff is when the trial will be interrupted, or zero. It shortens nothing that a verdict needs.
 	Cutoff time.Time
 
 	Start  time.Duration // for a node to start
@@ -65,30 +56,15 @@ type Limits struct {
 	Describe func(field string, value time.Duration) string
 }
 
-// AtMost returns the budget, or less if it would not leave the reserve before the deadline.
-func (l Limits) AtMost(budget, reserve time.Duration) time.Duration {
-	if l.Deadline.IsZero() {
-		return budget
-	}
-	return min(budget, time.Until(l.Deadline)-reserve)
-}
-
-// Fits reports whether a wait leaves the reserve before the deadline.
-func (l Limits) Fits(wait, reserve time.Duration) bool { return l.AtMost(wait, reserve) >= wait }
-
 // Affords reports whether a wait that the trial can do without leaves time for the final reads.
-func (l Limits) Affords(wait time.Duration) bool {
-	l.Deadline = cmp.Or(l.Deadline, l.Cutoff)
-	return l.Virtual || l.Fits(wait, ForFinalReads)
-}
+func (l Limits) Affords(wait time.Duration) bool { return l.Spare(wait, 0) >= wait }
 
 // Spare returns how much of a wait that the trial can do without leaves time for what must follow it, and for the final reads.
 func (l Limits) Spare(wait, following time.Duration) time.Duration {
-	if l.Virtual {
+	if l.Virtual || l.Cutoff.IsZero() {
 		return wait
 	}
-	l.Deadline = cmp.Or(l.Deadline, l.Cutoff)
-	return l.AtMost(wait, following+ForFinalReads)
+	return min(wait, time.Until(l.Cutoff)-following-ForFinalReads)
 }
 
 // Settle is how long the final reads are repeated without progress, unless the claim needs longer.

@@ -2,7 +2,6 @@ package limits
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -12,21 +11,6 @@ import (
 
 func claiming(guarantees ...string) policy.Policy {
 	return policy.Of(history.Claim{Guarantees: guarantees})
-}
-
-func TestDeadlineLeavesTheReserve(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := Limits{Deadline: time.Now().Add(time.Minute)}
-		if got := l.AtMost(time.Hour, ForFinalReads); got != 45*time.Second {
-			t.Errorf("got %v of an hour, want 45s", got)
-		}
-		if !l.Fits(50*time.Second, ForCheck) || l.Fits(51*time.Second, ForCheck) {
-			t.Error("the longest wait that fits is not 50s")
-		}
-		if !(Limits{}).Fits(time.Hour, ForFinalReads) {
-			t.Error("an hour does not fit without a deadline")
-		}
-	})
 }
 
 func TestCatchUp(t *testing.T) {

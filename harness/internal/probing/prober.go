@@ -31,7 +31,7 @@ type Prober struct {
 	Tally   *assertions.Tally // which already has what the drivers have printed
 	// ReadLog returns a node's replicated log. It is nil if there is none.
 	ReadLog func(context.Context, cluster.Node) ([]history.Step, error)
-	// Timeout returns the recovery timeout, and AtMost shortens a wait to the time that the trial has left.
+	// Timeout returns the recovery timeout, and AtMost shortens a wait for an inspected replay.
 	Timeout func() time.Duration
 	AtMost  func(time.Duration) time.Duration
 

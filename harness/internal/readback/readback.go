@@ -10,7 +10,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/coverage"
 	"github.com/rashomon-io/rashomon/harness/internal/final"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/harness/internal/supervise"
@@ -56,13 +55,11 @@ func (c Check) Run(ctx context.Context, settled, repeatable bool) (round settle.
 	}
 	repeatable = repeatable && c.Load.Settling.Freeze()
 	event := history.Event{Type: history.Restart}
-	switch timeout := c.Recovery.Timeout() + c.Limits.Settle(); {
+	switch {
 	case !repeatable && !kept:
 		return round
 	case c.Load.Members.Changing():
 		event.Reason = "a membership change had not finished"
-	case !c.Limits.Fits(timeout, limits.ForFinalReads):
-		event.Reason = limits.ErrOutOfTime.Error()
 	default:
 		event = c.restart(ctx, repeatable)
 	}
@@ -91,7 +88,7 @@ func (c Check) restart(ctx context.Context, repeatable bool) history.Event {
 	nodes, event := c.Topology.Tested(c.Load.Members.Nodes()), history.Event{Type: history.Restart}
 	limit := c.Recovery.Timeout()
 	if c.Limits.Requested.Recovery == 0 && !c.Limits.Virtual { // a real node may need long to start
-		limit = c.Limits.AtMost(max(limit, c.Limits.Start), limits.ForFinalReads)
+		limit = max(limit, c.Limits.Start)
 	}
 	acting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

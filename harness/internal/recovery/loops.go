@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/harness/internal/supervise"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
@@ -29,16 +28,15 @@ func (w *Waiter) AwaitStable(ctx context.Context, healed time.Duration, supervis
 		if otherStarts && w.Limits.Requested.Recovery == 0 && now < healed+w.Limits.Start {
 			deadline = now + w.Timeout()
 		}
-		s := shortfall{outOfTime: !w.Limits.Fits(listening.Probe, limits.ForFinalReads), down: map[cluster.Node]error{}}
+		s := shortfall{down: map[cluster.Node]error{}}
 		for _, loop := range loops {
 			exited := now - time.Since(loop.Exited)
-			cannotBeAwaited := s.outOfTime && exited > healed
-			if exited > deadline || cannotBeAwaited {
+			if exited > deadline {
 				times := plural.Count(loop.Exits, "time")
 				s.down[loop.Node] = fmt.Errorf("%w %s in a row, last with %s", errLoops, times, loop.Status)
 			}
 		}
-		if len(s.down) == 0 && !s.outOfTime {
+		if len(s.down) == 0 {
 			continue
 		}
 		others, _ := w.Nodes.down(ctx, nil, xslices.Map(loops, func(l supervise.Loop) cluster.Node { return l.Node }))

@@ -71,9 +71,8 @@ type shortfall struct {
 	falters bool
 
 	// These are set by await.
-	down      map[cluster.Node]error // the running nodes that are not up
-	starting  []cluster.Node         // those of them that have not been since a restart
-	outOfTime bool
+	down     map[cluster.Node]error // the running nodes that are not up
+	starting []cluster.Node         // those of them that have not been since a restart
 }
 
 // shortfallOf sums up lapses since the given time.
@@ -130,7 +129,6 @@ func (w *Waiter) await(ctx context.Context, since, timeout time.Duration, observ
 	for {
 		now := w.Load.Recorder.Now()
 		s, goesOn := observe()
-		s.outOfTime = now < deadline && !w.Limits.Fits(poll, limits.ForFinalReads)
 		if !s.waits || now >= min(deadline, probed+startingProbe) {
 			probed = now
 			s.down, s.starting = w.Nodes.down(ctx, s.nodes, w.reported)
@@ -143,7 +141,7 @@ func (w *Waiter) await(ctx context.Context, since, timeout time.Duration, observ
 			}
 		}
 		recovered := !s.waits && len(s.down) == 0
-		if recovered || now >= deadline || s.outOfTime {
+		if recovered || now >= deadline {
 			return s, ctx.Err() == nil
 		}
 		pause := poll
@@ -259,8 +257,7 @@ func (w *Waiter) record(ctx context.Context, s shortfall, since time.Duration, m
 		missing := cmp.Or(Describe(event), "some requests are still not served")
 		w.Logf("%.1f s into the recovery phase, %s", event.Took.Seconds(), missing)
 	}
-	lackedStartTimeout := w.Limits.Requested.Recovery > 0 && s.waits
-	mayStillStart := s.outOfTime || lackedStartTimeout
+	mayStillStart := w.Limits.Requested.Recovery > 0 && s.waits // It has not had the start timeout.
 	for _, node := range slices.Sorted(maps.Keys(s.down)) {
 		w.reported = append(w.reported, node)
 		why := s.down[node]
@@ -296,8 +293,6 @@ func (w *Waiter) excuse(s shortfall) string {
 		return w.Nodes.Topology.IsDependency(node) || w.Load.Situation.Damaged(node)
 	})
 	switch limit := w.Limits.Requested.Recovery; {
-	case s.outOfTime:
-		excuses = append([]string{"because " + limits.ErrOutOfTime.Error()}, excuses...)
 	case len(s.starting) > 0 && limit > 0 && s.waits:
 		const text = "because %s may still be starting: it was not up within %s"
 		excuses = append(excuses, fmt.Sprintf(text, strings.Join(s.starting, " "), w.Limits.Describe("Recovery", limit)))

@@ -25,7 +25,7 @@ const (
 	Probes     = 1
 	Coverage   = 1
 	Sites      = 1
-	Seed       = 1 // the seed.json of a failure that hunt.Check saved
+	Seed       = 1 // the seed.json of a failure that a Go test saved
 
 	Trace       = 1
 	Explanation = 1

@@ -1,5 +1,5 @@
 // Package oneline formats untrusted text for logs and tables. It has no dependencies, because
-// tests that call hunt.Check import it.
+// tests that use rashomontest import it.
 package oneline
 
 import (

@@ -17,11 +17,11 @@ type Source struct {
 	Test     Test `json:"test,omitzero"`
 }
 
-// A Test is one call of harness.Check or hunt.Check in a Go test, and how the test was built.
+// A Test is one call of package rashomontest in a Go test, and how the test was built.
 type Test struct {
 	Package string `json:"package,omitempty"` // import path, or "." if it is unknown
-	Hunt    bool   `json:"hunt,omitempty"`    // the function is hunt.Check
-	Call    int    `json:"call,omitempty"`    // counts the test's calls of that function, from 1
+	Hunt    bool   `json:"hunt,omitempty"`    // always set; without it, release 0.8.0 expects another kind of worker
+	Call    int    `json:"call,omitempty"`    // counts the test's calls of package rashomontest, from 1
 	Tags    string `json:"tags,omitempty"`
 	LDFlags string `json:"ldflags,omitempty"`
 }

@@ -3,7 +3,6 @@
 package caller
 
 import (
-	"context"
 	"encoding/json"
 	"time"
 
@@ -19,11 +18,7 @@ type Args struct {
 	Inspection *inspect.Session // may be nil
 	Secrets    *secrets.Set     // to which the trial adds its secrets; may be nil
 	Call       Call             // zero unless a Go test runs the trial
-	OfSystem   bool             // the user wrote a rashomontest.System, so advice names its fields
 	Temporary  bool             // the run directory will be moved or removed, so errors do not refer the user to it
-
-	// Deadline, if not zero, is when the trial must have ended.
-	Deadline time.Time
 
 	// Cutoff, if not zero, is when the test that has started this worker will interrupt it.
 	Cutoff time.Time
@@ -41,16 +36,10 @@ type Repeated struct {
 	Anomaly string `json:"anomaly,omitempty"` // that the run has shown
 }
 
-type argsKey struct{}
+// A Holder is embedded in harness.Trial, so that a trial takes its Args along although users cannot name them.
+type Holder struct{ args Args }
 
-// WithArgs returns the context for a call of harness.Run, Examine or ChooseWorld. Their signatures are released, and a
-// second function for each would be a name that users cannot call.
-func WithArgs(ctx context.Context, args Args) context.Context {
-	return context.WithValue(ctx, argsKey{}, args)
-}
+func (h *Holder) callerArgs() *Args { return &h.args }
 
-// TakeArgs returns the arguments of a context, and a context without them, so that they apply to one trial only.
-func TakeArgs(ctx context.Context) (context.Context, Args) {
-	args, _ := ctx.Value(argsKey{}).(Args)
-	return WithArgs(ctx, Args{}), args
-}
+// Of returns the arguments of a *harness.Trial.
+func Of(trial interface{ callerArgs() *Args }) *Args { return trial.callerArgs() }

@@ -19,20 +19,19 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
-// Variable makes a test binary a worker. Its value is the path of an [Assignment]. Any other value assigns the first
-// call of harness.Check.
+// Variable makes a test binary a worker. Its value is the path of an [Assignment].
 const Variable = "RASHOMON_SERVE"
 
 const assignmentFile = "assignment.json"
 
-// A Call is one call of harness.Check or hunt.Check in a Go test.
+// A Call is one call of package rashomontest in a Go test, or one system of a comparison.
 type Call struct {
 	project.Test
 	Name  string   // of the test
 	Flags []string // the test's own, as [testflags.Own] returns them
 }
 
-func (c Call) key() string { return fmt.Sprint(c.Name, " ", c.Hunt, " ", c.Call) }
+func (c Call) key() string { return fmt.Sprint(c.Name, " ", c.Call) }
 
 // Pattern returns the value of go test's -run flag that selects only the test.
 func (c Call) Pattern() string {
@@ -67,10 +66,10 @@ var calls = struct {
 }{begun: map[string]bool{}, results: map[string]any{}}
 
 // Begin registers a call. In a worker it also returns the assignment, which may be of another call.
-func Begin(t testing.TB, hunt bool) (Call, *Assignment) {
+func Begin(t testing.TB) (Call, *Assignment) {
 	t.Helper()
 	c := Call{Name: t.Name(), Flags: testflags.Own(), Test: project.Test{
-		Package: testPackage(), Hunt: hunt, Call: 1, Tags: BuildSetting("-tags"), LDFlags: BuildSetting("-ldflags"),
+		Package: testPackage(), Hunt: true, Call: 1, Tags: BuildSetting("-tags"), LDFlags: BuildSetting("-ldflags"),
 	}}
 	calls.Lock()
 	defer calls.Unlock()
@@ -85,11 +84,8 @@ func Begin(t testing.TB, hunt bool) (Call, *Assignment) {
 		delete(calls.results, c.key())
 	})
 	path, assigned := os.Getenv(Variable), new(Assignment)
-	if filepath.Base(path) != assignmentFile {
-		if path == "" || hunt {
-			return c, nil
-		}
-		return c, &Assignment{Call: c}
+	if path == "" {
+		return c, nil
 	}
 	if err := textfile.ReadJSON(path, assigned); err != nil {
 		t.Fatalf("%s: %v", Variable, err)

@@ -6,35 +6,18 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/cause"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
-// lightRate is that of the runs that follow the similar ones, in operations per second.
-const lightRate = 100
-
-// WithoutFaults returns the settings without their faults.
-func WithoutFaults(v settings.Values) settings.Values {
-	v.Nemesis, v.Interval, v.Waits = faulttext.None, 0, nil
-	return v
-}
-
-// Control returns the settings of the control run for a failure with the given ones: a short, light load without faults.
-func Control(v settings.Values) settings.Values {
-	v = WithoutFaults(v)
-	v.Concurrency, v.Operations, v.Timeout = 0, 0, 0
-	v.Rate, v.Duration = lightRate, time.Second
-	return v
-}
+// LightRate is that of the runs that follow the similar ones, in operations per second.
+const LightRate = 100
 
 // OutcomeOf derives the outcome of a run from its promises. Only is as in a [Record].
 func OutcomeOf(result checker.Result, m history.Manifest, only anomaly.Name, err error) Outcome {

@@ -47,7 +47,7 @@ func WithFullLoad(dir string, run func(dir string) Outcome) Outcome {
 		return failed(err)
 	}
 	defer os.RemoveAll(copied)
-	m.Replayed, m.Request, m.Operations, m.RatePerSecond = false, nil, 0, lightRate
+	m.Replayed, m.Request, m.Operations, m.RatePerSecond = false, nil, 0, LightRate
 	m.Quiet, m.Recovery = max(m.Quiet, time.Second), max(m.Recovery, time.Second)
 	if err := errors.Join(history.WriteManifest(copied, m), os.WriteFile(filepath.Join(copied, history.NemesisFile), events, 0o666)); err != nil {
 		return failed(err)

@@ -1,4 +1,4 @@
-// Package gotest has what harness.Check and hunt.Check need to know about go test.
+// Package gotest has what package rashomontest needs to know about go test.
 package gotest
 
 import (

@@ -14,6 +14,8 @@ func Of(target interface{ traits() *Declared }) *Declared { return target.traits
 type Declared struct {
 	// WorldFollowsFaults lets a trial replace the default world with one that can inject its faults.
 	WorldFollowsFaults bool
+	// OfSystem means that the target is a rashomontest.System, so advice names the fields of that.
+	OfSystem bool
 	// InstallBuildsClients means that Install builds programs of the clients, which an attached cluster needs too.
 	InstallBuildsClients bool
 	// PrepareChecksReadiness means that Prepare is the last part of the readiness check, so nodes may still be restarted during it.

@@ -78,7 +78,7 @@ var Worlds = []World{
 		Description: "a deterministic simulation, with virtual time and in-memory networks and disks",
 		Needs:       "for repeatable seeds, a release binary or a supported Go toolchain; for unmodified Go servers, Linux; for other programs and images, linux/amd64",
 		conditions: map[cluster.Fault]string{
-			cluster.PauseFault:   "the patched Go runtime, which harness.Check lacks under plain \"go test\"",
+			cluster.PauseFault:   "the patched Go runtime, which harness.Run lacks under plain \"go test\"",
 			cluster.SignalFault:  "nodes that are not Go functions",
 			cluster.AddressFault: "nodes that do not use Program.Run",
 			sites.Fault:          "nodes that are a Go package",

@@ -26,10 +26,15 @@ func (s System) Build() harness.Target {
 	}
 	s.completePrograms(&target)
 	s.addReadiness(&target)
-	s.addLeaderQueries(&target)
+	if s.HasLeader() {
+		target.Leaderships = s.leaderships
+	}
+	if s.Membership != nil {
+		s.Membership.addTo(&target)
+	}
 	target.World, target.WorldReason = s.chooseWorld()
 	declared := traits.Of(&target)
-	declared.WorldFollowsFaults = s.Dialect.WorldFollowsFaults
+	declared.WorldFollowsFaults = s.Worlds.FollowFaults
 	if s.InstallClients != nil {
 		target.Install = s.InstallClients
 		declared.InstallBuildsClients = true

@@ -1,6 +1,6 @@
 // Package description has the one description of a system, into which target files and rashomontest translate. It decides
 // what a role inherits, whether the roles are valid, which nodes serve, when they are ready, who leads and in which world
-// they run, and builds a harness.Target. What differs between those two front ends is in their [Dialect].
+// they run, and builds a harness.Target. Each front end has its own words, in a [Dialect].
 package description
 
 import (
@@ -30,10 +30,12 @@ type System struct {
 	// Policy has the defaults of the roles' policies.
 	Policy Policy
 	// Leader, if not nil, asks the nodes that are not dependencies and whose role has no query.
-	Leader    LeaderQuery
-	Readiness Readiness
-	Load      Load
-	Worlds    Worlds
+	Leader *LeaderQuery
+	// Membership is nil unless nodes can join and leave.
+	Membership *Membership
+	Readiness  Readiness
+	Load       Load
+	Worlds     Worlds
 	// InstallClients, if not nil, builds the programs of the clients. It becomes the target's Install.
 	InstallClients func(ctx context.Context, world string, progress func(step string)) error
 }
@@ -56,7 +58,7 @@ type Role struct {
 	// Ready, if not nil, returns nil once the nodes are ready for the next role.
 	Ready func(context.Context, cluster.Cluster, []cluster.Node) error
 	// Leader, if not nil, asks the nodes whether they lead their role.
-	Leader LeaderQuery
+	Leader *LeaderQuery
 
 	// Settings is the result of [Inherit].
 	Settings Settings

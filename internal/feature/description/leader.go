@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -15,8 +14,14 @@ import (
 	"github.com/rashomon-io/rashomon/internal/record/leadership"
 )
 
-// A LeaderQuery returns one node's claims to lead, or none if the node says that it does not. It is called for all nodes at once.
-type LeaderQuery func(context.Context, cluster.Cluster, cluster.Node) ([]harness.Leadership, error)
+// A LeaderQuery asks one node whether it leads.
+type LeaderQuery struct {
+	// Ask returns the node's claims to lead, or none if it says that it does not. It is called for all nodes at once.
+	Ask func(context.Context, cluster.Cluster, cluster.Node) ([]harness.Leadership, error)
+	// AtMainPort means that the query goes to the node's main port, so the node must run and listen. A command, by
+	// contrast, may answer for a node that is paused or down.
+	AtMainPort bool
+}
 
 // patientPercent is how much of its time a query waits for slow nodes. The rest lets the other nodes' answers reach the caller.
 const patientPercent = 80
@@ -26,40 +31,12 @@ func (s System) HasLeader() bool {
 	return s.Leader != nil || slices.ContainsFunc(s.Roles, func(r Role) bool { return r.Leader != nil })
 }
 
-func (s System) addLeaderQueries(target *harness.Target) {
-	if !s.HasLeader() {
-		return
+// queryOf returns the query for the nodes of a role, or nil.
+func (s System) queryOf(role Role) *LeaderQuery {
+	if role.Leader != nil || role.Dependency {
+		return role.Leader
 	}
-	target.Leaderships = s.leaderships
-	if s.Dialect.SetsLeader {
-		target.Leader, target.Leaders = s.leader, s.leaders
-	}
-}
-
-// leader is harness.Target.Leader. It chooses a shard at random, so that faults reach all of them, and returns the node that
-// leads it in the highest term.
-func (s System) leader(ctx context.Context, c cluster.Cluster) (cluster.Node, error) {
-	claims, err := s.leaderships(ctx, c)
-	if len(claims) == 0 {
-		return "", cmp.Or(err, leadership.ErrNoLeader)
-	}
-	return newest(claims, claims[rand.N(len(claims))].Shard).Node, nil
-}
-
-// leaders is harness.Target.Leaders. The nodes in the highest term come first. A deposed leader is left out only if it names
-// its shard: otherwise a lower term may be that of another shard.
-func (s System) leaders(ctx context.Context, c cluster.Cluster) ([]cluster.Node, error) {
-	claims, err := s.leaderships(ctx, c)
-	leaders := xslices.FilterMap(claims, func(claim harness.Leadership) (cluster.Node, bool) {
-		deposed := claim.Shard != "" && claim.Term < newest(claims, claim.Shard).Term
-		return claim.Node, !deposed
-	})
-	return xslices.Distinct(leaders), err
-}
-
-// newest returns the first of the claims to a shard, of which there must be one.
-func newest(claims []harness.Leadership, shard string) harness.Leadership {
-	return claims[slices.IndexFunc(claims, func(claim harness.Leadership) bool { return claim.Shard == shard })]
+	return s.Leader
 }
 
 // leaderships is harness.Target.Leaderships. It returns the claims, highest term first. A node that fails to answer is an
@@ -81,8 +58,6 @@ func (s System) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.L
 		return claims, nil
 	case failure != nil: // That node may lead, so this is not ErrNoLeader.
 		return nil, fmt.Errorf("no node reports being the leader; %w", failure)
-	case !s.Dialect.NoLeaderIsError:
-		return nil, nil
 	case len(nodes) == 0:
 		return nil, leadership.ErrNoLeader
 	}
@@ -91,11 +66,8 @@ func (s System) leaderships(ctx context.Context, c cluster.Cluster) ([]harness.L
 
 // isAsked reports whether the leader query goes to a node.
 func (s System) isAsked(c cluster.Cluster, node cluster.Node) bool {
-	if !s.Dialect.AsksStoppedNodes && c.State(node) != cluster.Running {
-		return false
-	}
-	role := s.roleOf(c, node)
-	return role.Leader != nil || s.Leader != nil && !role.Dependency
+	query := s.queryOf(s.roleOf(c, node))
+	return query != nil && (!query.AtMainPort || c.State(node) == cluster.Running)
 }
 
 type leaderAnswer struct {
@@ -105,14 +77,10 @@ type leaderAnswer struct {
 
 // askAll asks the nodes at once, and returns their answers in order.
 func (s System) askAll(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) []leaderAnswer {
-	var abandoned <-chan struct{}
-	if s.Dialect.AbandonsSlowNodes {
-		if deadline, ok := ctx.Deadline(); ok {
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)*patientPercent/100)
-			defer cancel()
-		}
-		abandoned = ctx.Done()
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)*patientPercent/100)
+		defer cancel()
 	}
 	pending := xslices.Map(nodes, func(node cluster.Node) chan leaderAnswer {
 		answer := make(chan leaderAnswer, 1)
@@ -123,7 +91,7 @@ func (s System) askAll(ctx context.Context, c cluster.Cluster, nodes []cluster.N
 		select {
 		case arrived := <-answer:
 			return arrived
-		case <-abandoned:
+		case <-ctx.Done():
 		}
 		if len(answer) > 0 { // It arrived while an earlier node hung.
 			return <-answer
@@ -136,10 +104,10 @@ func (s System) askAll(ctx context.Context, c cluster.Cluster, nodes []cluster.N
 func (s System) ask(ctx context.Context, c cluster.Cluster, node cluster.Node) leaderAnswer {
 	role := s.roleOf(c, node)
 	if role.Leader == nil {
-		claims, err := s.Leader(ctx, c, node)
+		claims, err := s.Leader.Ask(ctx, c, node)
 		return leaderAnswer{claims, err}
 	}
-	claims, err := role.Leader(ctx, c, node)
+	claims, err := role.Leader.Ask(ctx, c, node)
 	for i, claim := range claims {
 		claims[i].Shard = strings.TrimSuffix(role.Name+"/"+claim.Shard, "/")
 	}

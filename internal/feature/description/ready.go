@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
@@ -19,6 +20,10 @@ type Readiness struct {
 	// Request, if not nil, sends a node a harmless request. Every node must answer it or, if only the leader serves, all must
 	// listen and one must answer.
 	Request func(context.Context, cluster.Cluster, cluster.Node) error
+	// MayNotConnect means that Request can succeed without reaching the node, which must therefore also listen.
+	MayNotConnect bool
+	// IsFatal, if not nil, reports whether a request failed because the client is wrong, so that no other node would do better.
+	IsFatal func(error) bool
 	// MustStayOpen counts a node as listening only if it does not close a connection at once.
 	MustStayOpen bool
 	// Check, if not nil, replaces the checks above.
@@ -45,13 +50,13 @@ func (s System) addReadiness(target *harness.Target) {
 
 // mayLackPorts reports whether nothing is known to connect to the nodes.
 func (s System) mayLackPorts() bool {
-	switch {
-	case s.Load != Load{}, s.Readiness.Check != nil, s.Target.Probe.Read != nil:
+	if s.Load != (Load{}) || s.Readiness.Check != nil || s.Readiness.Request != nil || s.Target.Probe.Read != nil {
 		return false
-	case s.HasLeader():
-		return !s.Dialect.LeaderUsesPort
 	}
-	return true
+	return !slices.ContainsFunc(s.Roles, func(r Role) bool {
+		query := s.queryOf(r)
+		return query != nil && query.AtMainPort
+	})
 }
 
 // ready is harness.Target.Ready.
@@ -69,7 +74,7 @@ func (s System) checkNodes(ctx context.Context, c cluster.Cluster) error {
 	if s.Readiness.Request == nil {
 		return s.Listens(ctx, c)
 	}
-	if s.Target.LeaderOnly || s.Dialect.AlwaysListens {
+	if s.Target.LeaderOnly || s.Readiness.MayNotConnect {
 		if err := s.Listens(ctx, c); err != nil {
 			return err
 		}
@@ -138,4 +143,6 @@ func (s System) SuggestLeaderOnly(ctx context.Context, c cluster.Cluster, err er
 		err, answering[0], s.Dialect.LeaderOnlyAdvice)
 }
 
-func (s System) isFatal(err error) bool { return s.Dialect.IsFatal != nil && s.Dialect.IsFatal(err) }
+func (s System) isFatal(err error) bool {
+	return s.Readiness.IsFatal != nil && s.Readiness.IsFatal(err)
+}

@@ -58,8 +58,8 @@ func TestReady(t *testing.T) {
 			want: "n3: the connection was closed at once: EOF",
 		},
 		"requests may use another port": {system: System{Readiness: answeredBy("n2", "n3")}, cluster: listeners{closed: "n2"}},
-		"unless the dialect forbids it": {
-			system: System{Dialect: Dialect{AlwaysListens: true}, Readiness: answeredBy("n2", "n3")}, cluster: listeners{closed: "n2"},
+		"unless they may not connect": {
+			system: System{Readiness: Readiness{Request: answeredBy("n2", "n3").Request, MayNotConnect: true}}, cluster: listeners{closed: "n2"},
 			want: "n2: refused",
 		},
 		"no node answers": {system: System{Readiness: answeredBy()}, want: "n2 is not ready"},
@@ -72,7 +72,7 @@ func TestReady(t *testing.T) {
 			system: System{Target: leaderOnly, Readiness: answeredBy("n3")}, cluster: listeners{closed: "n2"}, want: "n2: refused",
 		},
 		"a broken client ends the search": {
-			system: System{Dialect: Dialect{IsFatal: func(error) bool { return true }}, Target: leaderOnly, Readiness: answeredBy("n3")},
+			system: System{Target: leaderOnly, Readiness: Readiness{Request: answeredBy("n3").Request, IsFatal: func(error) bool { return true }}},
 			want:   "n2 is not ready",
 		},
 		"a check replaces the ports": {system: System{Readiness: Readiness{Check: pass, Then: fail}}, cluster: listeners{closed: "n2"}, want: "later"},
@@ -93,8 +93,8 @@ func TestLoadDecidesWorkloadAndPorts(t *testing.T) {
 		mayLackPorts bool
 	}{
 		"no load":            {System{}, "none", true},
-		"a leader command":   {System{Leader: terms(nil)}, "none", true},
-		"a leader's address": {System{Leader: terms(nil), Dialect: Dialect{LeaderUsesPort: true}}, "none", false},
+		"a leader command":   {System{Roles: []Role{{}}, Leader: new(LeaderQuery)}, "none", true},
+		"a leader's address": {System{Roles: []Role{{}}, Leader: terms(nil)}, "none", false},
 		"drivers":            {System{Load: Load{Drivers: true}}, "drivers", false},
 		"drivers and client": {System{Load: Load{Drivers: true, Client: true}}, "", false},
 		"a scenario":         {System{Load: Load{Steps: true}}, "", false},

@@ -28,10 +28,8 @@ type Problem struct {
 
 // Validate returns the first problem of the roles, or nil.
 func (s System) Validate() *Problem {
-	if s.Dialect.ChecksUnusedPolicy {
-		if problem := s.validatePolicy(Role{}); problem != nil {
-			return problem
-		}
+	if problem := s.validatePolicy(Role{}); problem != nil {
+		return problem
 	}
 	for _, r := range s.Roles {
 		if problem := cmp.Or(s.validateProgram(r), s.validateNodes(r), s.validatePort(r), s.validatePolicy(r)); problem != nil {
@@ -78,11 +76,7 @@ func (s System) validatePort(r Role) *Problem {
 	if port == nil {
 		return nil
 	}
-	following := 0
-	if s.Dialect.ExtraPortsFollowMain {
-		following = len(s.Target.Ports)
-	}
-	return problemIn(r, s.hasOwnPort(r), s.Dialect.Names.Port, topology.ValidatePort(*port, following))
+	return problemIn(r, s.hasOwnPort(r), s.Dialect.Names.Port, topology.ValidatePort(*port, len(s.Target.Ports)))
 }
 
 // hasOwnPort reports whether a role has another main port than the system.

@@ -53,9 +53,9 @@ func (p plan) clockTrial(t harness.Trial, m measurement, counts bool) spec.Trial
 	timing := cases.Timing{Hold: hold, Rest: step, Count: 1}
 	trial.Nemesis = faulttext.Join(clockFault.String(), timing.String())
 	trial.Interval, trial.Duration = nemesis.DefaultInterval, hold
-	trial.Warmup, trial.Recovery = m.Run.Manifest.Quiet, cmp.Or(t.Recovery, shortWarmup)
+	trial.Quiet, trial.Recovery = m.Run.Manifest.Quiet, cmp.Or(t.Recovery, shortWarmup)
 	if !counts && t.Timeouts.Settle == 0 && !m.Run.Manifest.Virtual {
-		trial.SettleTimeout = max(clockSettle, 2*m.recovery)
+		trial.Timeouts.Settle = max(clockSettle, 2*m.recovery)
 	}
 	return trial
 }

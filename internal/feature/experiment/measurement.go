@@ -79,7 +79,7 @@ func measuringTrial(t harness.Trial, left time.Duration) spec.Trial {
 	}
 	trial := spec.Trial{
 		Nodes: t.Nodes, Nemesis: nemesis.None().Name(), Rate: t.Rate, Timeout: t.Timeout,
-		Warmup: cmp.Or(t.Quiet, target.Defaults.Quiet, shortWarmup), Duration: time.Millisecond, Recovery: shortRecovery,
+		Quiet: cmp.Or(t.Quiet, target.Defaults.Quiet, shortWarmup), Duration: time.Millisecond, Recovery: shortRecovery,
 	}
 	if schedule, ok := withCases(t, timing); ok {
 		trial.Nemesis, trial.Interval = schedule.Name(), nemesis.DefaultInterval

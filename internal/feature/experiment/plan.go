@@ -52,7 +52,7 @@ type plan struct {
 // TimingOf returns the timing that a trial sets.
 func TimingOf(t harness.Trial) spec.Trial {
 	schedule, _ := t.Nemesis.(nemesis.Schedule)
-	return spec.Trial{Interval: schedule.Interval, Rate: t.Rate, Timeout: t.Timeout, Warmup: t.Quiet, Duration: t.Duration, Recovery: t.Recovery}
+	return spec.Trial{Interval: schedule.Interval, Rate: t.Rate, Timeout: t.Timeout, Quiet: t.Quiet, Duration: t.Duration, Recovery: t.Recovery}
 }
 
 // trialFor returns what to lay over a system's trial. The timing that this sets stays as it is.
@@ -81,7 +81,7 @@ func newPlan(systems []System, measurements []measurement, available budget) pla
 	p := plan{Trial: spec.Trial{Rate: DefaultRate}}
 	first := slices.IndexFunc(measurements, measurement.Checked)
 	if first < 0 {
-		p.Warmup, p.Duration, p.Recovery = DefaultWarmup, DefaultDuration, DefaultRecovery
+		p.Quiet, p.Duration, p.Recovery = DefaultWarmup, DefaultDuration, DefaultRecovery
 		return p
 	}
 	var slowest measurement
@@ -91,7 +91,7 @@ func newPlan(systems []System, measurements []measurement, available budget) pla
 		}
 		ran := m.Run.Manifest
 		p.Rate, p.Timeout = min(p.Rate, cmp.Or(ran.RatePerSecond, DefaultRate)), max(p.Timeout, ran.Timeout)
-		p.Warmup, p.Recovery = max(p.Warmup, ran.Quiet), max(p.Recovery, systems[i].Example.Target.Defaults.Recovery)
+		p.Quiet, p.Recovery = max(p.Quiet, ran.Quiet), max(p.Recovery, systems[i].Example.Target.Defaults.Recovery)
 		slowest.failover, slowest.recovery = max(slowest.failover, m.failover), max(slowest.recovery, m.recovery)
 		slowest.search, slowest.needsTurns = max(slowest.search, m.search), slowest.needsTurns || m.needsTurns
 		slowest.hidden = slowest.hidden || m.hidden
@@ -113,10 +113,10 @@ func newPlan(systems []System, measurements []measurement, available budget) pla
 		p.repeatCases(l, available)
 	}
 	if p.cases.Count == 0 { // Nothing is known about the recovery from these faults.
-		p.Warmup, p.Recovery = max(p.Warmup, DefaultWarmup), max(p.Recovery, DefaultRecovery)
+		p.Quiet, p.Recovery = max(p.Quiet, DefaultWarmup), max(p.Recovery, DefaultRecovery)
 	}
 	p.Recovery = max(p.Recovery, min(p.cases.Rest, DefaultRecovery))
-	p.Warmup = max(p.Warmup, min(p.cases.Rest, DefaultWarmup))
+	p.Quiet = max(p.Quiet, min(p.cases.Rest, DefaultWarmup))
 	p.Rate = min(p.Rate, max(minRate, math.Round(enoughOperations/p.Duration.Seconds()/50)*50))
 	return p
 }

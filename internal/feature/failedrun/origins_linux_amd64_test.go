@@ -136,7 +136,7 @@ var origins = []origin{
 	{name: "Run", command: "go test -run ^TestRun$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestRun$", shrinks: true, nightly: true},
 	{name: "Hunt", command: "go test -run ^TestHunt$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestHunt$", shrinks: true, nightly: true},
 	{name: "Play", command: "go test -run ^TestPlay$ -rashomon.seed=1 -rashomon.seeds=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestPlay$", nightly: true},
-	{name: "Check", command: "rashomon test -run ^TestCheck$", replay: "RASHOMON_REPLAY=$RUN rashomon test -v -run ^TestCheck$", nightly: true},
+	{name: "trial", command: "go test -run ^TestTrial$", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestTrial$", shrinks: true, nightly: true},
 	{name: "old command", command: "rashomon run store.yaml" + trialFlags, old: true, nightly: true},
 	{name: "old Run", command: "go test -run ^TestRun$ -rashomon.seed=1", replay: "RASHOMON_REPLAY=$RUN go test -v -run ^TestRun$", shrinks: true, old: true, nightly: true},
 }

@@ -22,7 +22,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 )
 
-// TrialVariable is hunt.TrialVariable.
+// TrialVariable is the environment variable that makes a Go test run one trial instead of its own. Its value is a
+// [TrialRequest] in JSON.
 const TrialVariable = "RASHOMON_TRIAL"
 
 // A TrialRequest is the value of TrialVariable.
@@ -32,7 +33,7 @@ type TrialRequest struct {
 	spec.Trial
 }
 
-// TestCommand returns the go test command that makes a call of hunt.Check run only the trial.
+// TestCommand returns the go test command that makes a call run only the trial.
 func TestCommand(call caller.Call, trial spec.Trial) string {
 	request := TrialRequest{Trial: trial}
 	if call.Call > 1 {
@@ -54,10 +55,7 @@ func (r *Run) replayCommand(dir string) string {
 	if absolute, err := filepath.Abs(dir); err == nil {
 		dir = absolute
 	}
-	if call.Hunt {
-		return TestCommand(call, spec.Trial{Replay: worker.InPackage(cmp.Or(r.options.Worker.Dir, worker.StartDir), dir)})
-	}
-	return harness.ReplayVariable + "=" + shellwords.Join(append([]string{dir}, call.GoTest()...))
+	return TestCommand(call, spec.Trial{Replay: worker.InPackage(cmp.Or(r.options.Worker.Dir, worker.StartDir), dir)})
 }
 
 // Test returns the call of a Go test that recorded the run, if one did.
@@ -71,7 +69,7 @@ func (r *Run) Test() (call caller.Call, ok bool) {
 	return call, true
 }
 
-// oldHuntCall migrates a run of hunt.Check from 0.3.0 or earlier, in which only the reproduce command names the test.
+// oldHuntCall migrates a run of a test from 0.3.0 or earlier, in which only the reproduce command names the test.
 func oldHuntCall(m history.Manifest) (call caller.Call, ok bool) {
 	words := shellwords.Split(m.Command) // VARIABLE=JSON go test PACKAGE -run PATTERN [BUILD FLAGS] [-args FLAGS]
 	value, found := strings.CutPrefix(words[0], TrialVariable+"=")
@@ -79,7 +77,7 @@ func oldHuntCall(m history.Manifest) (call caller.Call, ok bool) {
 	if !found || len(words) < 6 || json.Unmarshal([]byte(value), &request) != nil {
 		return call, false
 	}
-	call.Package, call.Hunt, call.Call = words[3], true, max(request.Check, 1)
+	call.Package, call.Call = words[3], max(request.Check, 1)
 	call.Name = regexp.MustCompile(`\\(.)`).ReplaceAllString(strings.ReplaceAll(strings.TrimSuffix(strings.TrimPrefix(words[5], "^"), "$"), "$/^", "/"), "$1")
 	for rest := words[6:]; len(rest) >= 2 && call.Flags == nil; rest = rest[2:] {
 		switch rest[0] {

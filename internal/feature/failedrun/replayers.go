@@ -69,7 +69,7 @@ var errOutOfTime = errors.New("the time limit has passed")
 func (r *replayers) outOfTime() bool { return errors.Is(context.Cause(r.ctx), errOutOfTime) }
 
 // ErrDiffers means that the replay of a run has another history.
-var ErrDiffers = errors.New("the replay differs from the recorded run; if the code or Rashomon has changed, or if harness.Check " +
+var ErrDiffers = errors.New("the replay differs from the recorded run; if the code or Rashomon has changed, or if harness.Run " +
 	"recorded it without the deterministic runtime, shrink the run and use the result")
 
 // CanInspect returns an error unless a run can be replayed exactly.

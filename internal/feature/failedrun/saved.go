@@ -27,7 +27,7 @@ type savedSeed struct {
 // SavedRoot is the directory of a package in which its tests save failures.
 const SavedRoot = "testdata/rashomon"
 
-// SavedDir returns the directory of the failures that a call of hunt.Check replays, relative to its package.
+// SavedDir returns the directory of the failures that a Go test's call replays, relative to its package.
 func SavedDir(call caller.Call) string {
 	parts := []string{SavedRoot}
 	for name := range strings.SplitSeq(call.Name, "/") {

@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
+	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // completeRecord checks a stored record, and gives a new one its seed and the trial that found the run.
@@ -41,7 +41,8 @@ func (r *Run) origin() *spec.Trial {
 	if asked == nil || trial == nil {
 		return nil
 	}
-	settings.Copy((*settings.Values)(trial), settings.InRequest(asked))
+	trial.Parameters = trial.WithRequest(*asked)
+	trial.Interval = asked.Interval
 	return trial
 }
 
@@ -97,8 +98,8 @@ func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fi
 		Parallel: replayers.parallel, Virtual: replayers.virtual, OnlyRedrawn: r.Manifest.Version == 0, Show: replayers.progress.Show,
 		UseAllTime: r.options.UseAllTime, Shrunk: r.Manifest.Replayed && (r.seed == nil || replayers.virtual), Hunt: r.hunter(replay, keep),
 		Run:       func(redrawn bool, seed uint64) fixcheck.Outcome { return run(r.similar(replay, redrawn, seed)) },
-		Control:   func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed, fixcheck.Control)) },
-		Faultless: func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed, fixcheck.WithoutFaults)) },
+		Control:   func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed, asControl)) },
+		Faultless: func(seed uint64) fixcheck.Outcome { return run(r.control(replay, seed, withoutFaults)) },
 		Promised:  fixcheck.Promised(r.Dir),
 		Whole: func(seed uint64) fixcheck.Outcome {
 			return fixcheck.WithFullLoad(r.Dir, func(dir string) fixcheck.Outcome {
@@ -109,13 +110,27 @@ func (r *Run) runner(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) (fi
 }
 
 // control returns the trial that found a replay's run, with a change that removes its faults.
-func (r *Run) control(replay spec.Trial, seed uint64, change func(settings.Values) settings.Values) spec.Trial {
+func (r *Run) control(replay spec.Trial, seed uint64, change func(spec.Trial) spec.Trial) spec.Trial {
 	trial := r.similar(replay, true, seed)
 	if recorded, err := (spec.Trial{Replay: r.Dir}).WithReplayed(); err == nil && r.Similar.Trial == nil {
 		recorded.Target, recorded.Replay, recorded.Seed = trial.Target, "", seed
 		trial = recorded
 	}
-	return checkedLike(replay, spec.Trial(change(settings.Values(trial))))
+	return checkedLike(replay, change(trial))
+}
+
+func withoutFaults(t spec.Trial) spec.Trial {
+	t.Nemesis, t.Interval, t.Waits = faulttext.None, 0, nil
+	return t
+}
+
+// asControl returns the control run for a failure of the trial: a short, light load without faults.
+func asControl(t spec.Trial) spec.Trial {
+	t = withoutFaults(t)
+	t.Concurrency, t.Operations, t.Timeout = 0, 0, 0
+	t.Rate = fixcheck.LightRate
+	t.Duration = time.Second
+	return t
 }
 
 // checkedLike returns the trial with the engine and the budget that a replay sets.
@@ -155,7 +170,7 @@ func CanConfirm(replay spec.Trial) bool {
 		return false
 	}
 	recorded, err := spec.Trial{Replay: replay.Replay}.WithReplayed()
-	changes := settings.Compare(settings.Values(replay), settings.Values(recorded))
+	changes := replay.ChangesFrom(recorded)
 	return err == nil && !changes.Run && !changes.Claim
 }
 

@@ -27,7 +27,7 @@ func TestSimilarRunsAreCheckedLikeTheReplay(t *testing.T) {
 	if CanConfirm(spec.Trial{Replay: r.Dir, Allow: []string{"stale read"}}) {
 		t.Error("a weaker claim can confirm a fix")
 	}
-	for _, got := range []spec.Trial{r.similar(replay, false, 2), r.similar(replay, true, 2), r.control(replay, 2, fixcheck.Control)} {
+	for _, got := range []spec.Trial{r.similar(replay, false, 2), r.similar(replay, true, 2), r.control(replay, 2, asControl)} {
 		if got.Engine != replay.Engine || got.CheckTime != replay.CheckTime || got.CheckMemoryMiB != replay.CheckMemoryMiB {
 			t.Errorf("%v lacks the checker's options", got.Flags())
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/gotest"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
@@ -40,20 +41,17 @@ const maxReserve = 15 * time.Second
 
 var errTestTimeout = errors.New("go test is about to reach its -timeout")
 
-// A Mode is what a test has called. Messages name the settings that its caller has.
+// A Mode is the function of package rashomontest that a test has called.
 type Mode int
 
 // The modes.
 const (
-	HuntTrial  Mode = iota // hunt.Check
-	HuntSystem             // rashomontest.Hunt
-	RunSystem              // rashomontest.Run: one trial with the defaults of the run command
-	PlaySystem             // rashomontest.Play: a scenario, for a few seeds
+	ForHunt Mode = iota
+	ForRun       // one trial with the defaults of the run command
+	ForPlay      // a scenario, for a few seeds
 )
 
-func (m Mode) ofSystem() bool { return m != HuntTrial }
-
-// Check runs trials from a test, as hunt.Check documents.
+// Check runs trials from a test, as package rashomontest documents.
 func Check(t testing.TB, mode Mode, trial harness.Trial, options Options) Result {
 	t.Helper()
 	c := newCheckCall(t, mode, trial, options)
@@ -76,7 +74,7 @@ func Check(t testing.TB, mode Mode, trial harness.Trial, options Options) Result
 func (c *checkCall) fatal(ctx context.Context, err error) {
 	c.t.Helper()
 	c.relay.endIfSkipped()
-	if c.mode.ofSystem() && errors.Is(err, spec.ErrUnsupportedWorkload) {
+	if c.ofSystem() && errors.Is(err, spec.ErrUnsupportedWorkload) {
 		err = fmt.Errorf("%w (in this test, System.Workload)", err)
 	}
 	gotest.PrintIfInterrupted(ctx, c.t, oneline.Lines(err.Error()))
@@ -87,11 +85,11 @@ func newCheckCall(t testing.TB, mode Mode, trial harness.Trial, options Options)
 	t.Helper()
 	applyTestFlags(&trial, &options)
 	c := &checkCall{t: t, trial: trial, options: options, mode: mode, relay: newRelay(t), stopProgress: func() {}}
-	c.id, c.assigned = caller.Begin(t, true)
+	c.id, c.assigned = caller.Begin(t)
 	if trial.World == nil {
 		var err error
 		if c.trial, err = worldsetup.Choose(t.Context(), trial, worldsetup.Request{Simulate: true}); err != nil {
-			t.Fatalf("hunt: set the trial's World: %v", err)
+			t.Fatalf("rashomontest: set the trial's World: %v", err)
 		}
 	}
 	c.options.Catalog = spec.Catalog{Workloads: options.Catalog.Workloads, Families: options.Catalog.Families}
@@ -125,6 +123,9 @@ type checkCall struct {
 	progressFile string
 	stopProgress func()
 }
+
+// ofSystem reports whether advice can name the fields of a rashomontest.System.
+func (c *checkCall) ofSystem() bool { return traits.Of(&c.trial.Target).OfSystem }
 
 // testContext returns a context that ends at an interrupt or before go test's timeout. The caller must report its
 // result before it calls done.
@@ -181,9 +182,9 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 	}
 	run := s.run
 	switch c.mode {
-	case RunSystem:
+	case ForRun:
 		run = s.runDefault
-	case PlaySystem:
+	case ForPlay:
 		run = s.runScenario
 	}
 	c.fromSeed = s.firstSeed
@@ -201,7 +202,7 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	c.t.Helper()
 	if c.trial.Target.Open == nil {
-		return nil, errors.New("hunt: the trial's target must set Program and Open")
+		return nil, errors.New("rashomontest: the target must set Program and Open")
 	}
 	fixed := spec.Trial{Seed: c.trial.Seed}
 	var example spec.Trial
@@ -276,9 +277,9 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 func (c *checkCall) completeOptions() (Options, error) {
 	o, seeds := c.options, checkRealTimeSeeds
 	switch virtual := worker.IsVirtual(c.trial.World); {
-	case c.mode == PlaySystem && virtual:
+	case c.mode == ForPlay && virtual:
 		seeds = playSeeds
-	case c.mode == PlaySystem:
+	case c.mode == ForPlay:
 		seeds = 1
 	case virtual:
 		seeds, o.Shrink = checkSeeds, cmp.Or(o.Shrink, checkShrink)
@@ -300,6 +301,7 @@ func (c *checkCall) completeOptions() (Options, error) {
 			o.Report = runreport.Write
 		}
 	}
+	o.Progress = cmp.Or(o.Progress, c.trial.Progress)
 	if o.Progress == nil && testing.Verbose() {
 		o.Progress = c.t.Output()
 	}

@@ -15,13 +15,13 @@ import (
 
 // A user of Check must not need the dependencies of the command line, of containers or of campaigns.
 func TestDependencies(t *testing.T) {
-	list, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "github.com/rashomon-io/rashomon/harness/hunt").Output()
+	list, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "github.com/rashomon-io/rashomon/rashomontest").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 	heavy := regexp.MustCompile(`(?m)^.*(cobra|cluster/docker$|nftables|moby|testcontainers|k8s\.io|sqlite|prometheus|rashomon/targets).*$`)
 	if found := heavy.FindAll(list, 5); found != nil {
-		t.Errorf("package hunt depends on %s", found)
+		t.Errorf("package rashomontest depends on %s", found)
 	}
 }
 

@@ -40,7 +40,7 @@ func (c *checkCall) asWorker() (result Result, isWorker bool) {
 	c.progressFile = c.assigned.Progress
 	worker.ServeTest(c.t, worker.Runner{
 		Resolve:     c.resolve,
-		Args:        caller.Args{Call: c.id, OfSystem: c.mode.ofSystem(), Cutoff: c.assigned.Cutoff},
+		Args:        caller.Args{Call: c.id, Cutoff: c.assigned.Cutoff},
 		SetsDeletes: c.trial.Deletes != 0,
 	})
 	return result, true

@@ -41,7 +41,7 @@ func Compare(t testing.TB, all []harness.Trial) {
 	t.Helper()
 	sides, isWorker := make([]*side, len(all)), false
 	for i, trial := range all {
-		sides[i] = &side{checkCall: newCheckCall(t, RunSystem, trial, Options{})}
+		sides[i] = &side{checkCall: newCheckCall(t, ForRun, trial, Options{})}
 		sides[i].relay = sides[0].relay
 		_, isWorker = sides[i].asWorker()
 		defer func() { sides[i].stopProgress() }()

@@ -33,7 +33,7 @@ func setWorld(t *testing.T, name string) {
 
 func callOf(t *testing.T, own cluster.World, program cluster.Program) *checkCall {
 	target := harness.Target{Name: "store", Program: func(cluster.Place) cluster.Program { return program }}
-	return newCheckCall(t, HuntTrial, harness.Trial{World: own, Target: target}, Options{})
+	return newCheckCall(t, ForHunt, harness.Trial{World: own, Target: target}, Options{})
 }
 
 func TestWorldFlag(t *testing.T) {

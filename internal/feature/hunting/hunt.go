@@ -1,4 +1,4 @@
-// Package hunting implements hunts, and the trials and comparisons of Go tests, for package hunt, package rashomontest
+// Package hunting implements hunts, and the trials and comparisons of Go tests, for package rashomontest
 // and the hunt command.
 package hunting
 
@@ -29,19 +29,23 @@ const (
 	MaxParallel  = 1024
 )
 
-// Options has the fields of hunt.Options, which documents them.
+// Options control a hunt. [Check] has other defaults for some of them.
 type Options struct {
-	Catalog     spec.Catalog
-	Seeds       int
-	For         time.Duration
-	Parallel    int
-	KeepGoing   bool
-	RepeatEvery int
-	Shrink      time.Duration
-	Explain     time.Duration
-	Dir         string
-	Progress    io.Writer
-	Report      func(dir string) error
+	// Catalog resolves the names in the trial. [Check] uses only its Workloads and Families.
+	Catalog spec.Catalog
+	// Seeds is the number of seeds to run. The default is DefaultSeeds, or MaxSeeds if For is set.
+	Seeds int
+	// These are like the fields of rashomontest.HuntOptions.
+	For, Shrink, Explain  time.Duration
+	Parallel, RepeatEvery int
+	KeepGoing             bool
+	// Dir is where runs are saved. The default is "runs".
+	Dir string
+	// Progress receives a line now and then. It may be nil.
+	Progress io.Writer
+	// Report, if not nil, is called with the directory of each saved run, as in [harness.Trial].
+	// The hunt then also writes its own page in Dir, where hunt.html links to the latest.
+	Report func(dir string) error
 }
 
 // complete validates the options and fills in the defaults for the world.
@@ -71,10 +75,14 @@ func (o *Options) complete(world cluster.World) error {
 	return nil
 }
 
-// Run implements hunt.Run.
+// Run hunts the trial's target, starting at trial.Seed or at a random seed. Fields that the trial sets apply to every
+// seed. Without a world, the hunt uses the simulation if the target supports it. Workers are copies of the running program.
+//
+// If ctx ends, Run returns the results so far, marked as interrupted. An error means that the hunt
+// could not start or could not save a run. Trials that fail to run are counted in Result.NotRun.
 func Run(ctx context.Context, trial spec.Trial, options Options) (Result, error) {
 	if worker.IsWorker() {
-		return Result{}, errors.New("hunt: Run was called in a worker process; call hunt.Main first in main")
+		return Result{}, errors.New("hunt: Run was called in a worker process; call worker.Main first in main")
 	}
 	fixed, base, err := mix.Resolve(ctx, trial, options.Catalog)
 	if err != nil {

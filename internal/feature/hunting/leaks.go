@@ -29,7 +29,7 @@ func (s *search) checkLeaks(ctx context.Context, totals *tally) error {
 		return nil
 	}
 	run, release := s.runExtra(ctx, s.workers.Binary, spec.Trial{
-		Nemesis: faults, Interval: time.Second, Rate: 10, Warmup: 2 * time.Second, Duration: time.Minute, Recovery: 320 * time.Second,
+		Nemesis: faults, Interval: time.Second, Rate: 10, Quiet: 2 * time.Second, Duration: time.Minute, Recovery: 320 * time.Second,
 	}, &inspect.Plan{Census: census.Times})
 	defer release() // It removes a temporary directory.
 	if foremost := run.Result.Foremost(run.Manifest.Claim); hasFailed(run) && len(foremost) > 0 && foremost[0].Anomaly == anomaly.Leak {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
@@ -18,32 +19,39 @@ func relative(path string) string { return worker.InPackage(worker.StartDir, pat
 
 // shorterHunt continues the advice to raise go test's timeout.
 var shorterHunt = map[Mode]string{
-	HuntTrial:  ", or lower Options.Seeds or Options.For",
-	HuntSystem: ", or lower -rashomon.seeds or -rashomon.for",
-	PlaySystem: ", or set System.Duration below it to see which step hangs",
+	ForHunt: ", or lower -rashomon.seeds or -rashomon.for",
+	ForPlay: ", or set System.Duration below it to see which step hangs",
 }
 
 // knownFindings names the setting in which the test lists its known findings.
-func (m Mode) knownFindings() string {
-	if m.ofSystem() {
+func (c *checkCall) knownFindings() string {
+	if c.ofSystem() {
 		return "System.Known"
 	}
 	return "the target's Claim.Known"
 }
 
+// advice returns the rows that name fields of a System, for the seeds with a verdict.
+func (c *checkCall) advice(result Result, verdict checker.Conformance) []summary.Row {
+	if !c.ofSystem() {
+		return nil
+	}
+	return result.advice[verdict]
+}
+
 // summarize describes a result for the test, with what is needed to reproduce it.
 func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summary {
-	s := Describe(result).brief(c.mode.knownFindings())
-	if c.mode.ofSystem() && s.Verdict != summary.Pass {
-		s.Rows = slices.Concat(result.advice[result.Conformance()], s.Rows)
+	s := Describe(result).brief(c.knownFindings())
+	if s.Verdict != summary.Pass {
+		s.Rows = slices.Concat(c.advice(result, result.Conformance()), s.Rows)
 	}
-	if c.mode == PlaySystem && len(result.saved) == 1 && s.Path.Text == "" {
+	if c.mode == ForPlay && len(result.saved) == 1 && s.Path.Text == "" {
 		s.Path = summary.PathOf(result.saved[0])
 	}
-	if alone := c.mode == RunSystem || c.mode == PlaySystem && result.Trials == 1; alone && len(result.saved) == 1 && s.Verdict != summary.Fail && !result.Interrupted {
+	if alone := c.mode == ForRun || c.mode == ForPlay && result.Trials == 1; alone && len(result.saved) == 1 && s.Verdict != summary.Fail && !result.Interrupted {
 		if run, checked, err := readRun(result.saved[0]); err == nil && len(result.NotRun) == 0 {
 			s = summary.Of(run, checked)
-			s.Rows = slices.Concat(result.advice[checked.AsClaimed], s.Rows)
+			s.Rows = slices.Concat(c.advice(result, checked.AsClaimed), s.Rows)
 			s.NotTested = append(s.NotTested, result.skipped...)
 		}
 	}

@@ -88,7 +88,7 @@ func savedID(dir string) string {
 // reproduce returns the shortest command that repeats a finding in this checkout.
 func (c *checkCall) reproduce(finding Finding) string {
 	switch {
-	case c.fromSeed != 0 && (c.mode == RunSystem || finding.SavedDir == ""):
+	case c.fromSeed != 0 && (c.mode == ForRun || finding.SavedDir == ""):
 		return c.shortCommand(seedFlag, fmt.Sprint(c.fromSeed))
 	case finding.SavedDir != "":
 		return c.shortCommand(trialFlag, savedID(finding.SavedDir))

@@ -34,6 +34,9 @@ type Result struct {
 	// NotTested is what no seed tested, apart from promises.
 	NotTested counts.NotTested
 
+	// Last is the result of the latest trial that was checked.
+	Last checker.Result
+
 	// Trials counts the seeds that ran to a verdict or crashed a node.
 	Trials int
 	// Elapsed is real time. TestTime is the sum of the trials' own clocks.

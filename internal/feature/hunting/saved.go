@@ -70,7 +70,7 @@ func (c *checkCall) save(finding Finding) (string, error) {
 	if finding.shrunk != nil {
 		return dir, finding.shrunk.WritePlan(dir)
 	}
-	if c.mode == PlaySystem {
+	if c.mode == ForPlay {
 		return dir, finding.similar.Write(dir)
 	}
 	return dir, nil

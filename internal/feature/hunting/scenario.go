@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
+	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 const (
@@ -17,7 +17,8 @@ const (
 
 // runScenario runs the same trial for each seed, until one fails or has no verdict. It saves the first run whatever its result.
 func (s *search) runScenario(ctx context.Context) (Result, error) {
-	series := &trialloop.Series{Workers: s.workers, Trial: spec.Trial{Workload: s.workload}.WithDefaults(s.config.Trial.Target.Defaults)}
+	series := &trialloop.Series{Workers: s.workers, Trial: s.unvaried()}
+	series.Trial.Nemesis = driverrun.ScenarioNemesis
 	totals := s.newTally(s.firstSeed)
 	totals.savesAll, totals.scripted, s.counts = true, true, true
 	err := s.runSeeds(ctx, series, totals, func(trialloop.Run) (last bool) {

@@ -184,13 +184,29 @@ func (s *search) runInTurn(ctx context.Context, totals *tally, each ...spec.Tria
 
 // runDefault runs the trial that the run command would, and saves it whatever its result.
 func (s *search) runDefault(ctx context.Context) (Result, error) {
-	trial := spec.Trial{Seed: s.firstSeed}.WithDefaults(s.config.Trial.Target.Defaults)
+	trial := s.unvaried()
+	trial.Seed = s.firstSeed
 	totals := s.newTally(trial.Seed)
 	totals.savesAll = true
 	stopWaiting := s.adviseIfSlow()
-	err := s.runInTurn(ctx, totals, trial.Or(spec.Trial{Workload: s.workload, Nemesis: spec.DefaultNemesis}))
+	err := s.runInTurn(ctx, totals, trial)
 	stopWaiting()
 	return s.conclude(ctx, totals, err)
+}
+
+// unvaried returns what a trial that no seed varies takes from the defaults, because the test's own trial leaves it open.
+func (s *search) unvaried() spec.Trial {
+	own := s.config.Trial
+	defaults := own.Target.Defaults
+	defaults.Workload = cmp.Or(defaults.Workload, s.workload)
+	defaults.Nemesis = cmp.Or(defaults.Nemesis, spec.DefaultNemesis)
+	if own.Workload != nil {
+		defaults.Workload = own.Workload.Name()
+	}
+	if own.Nemesis != nil {
+		defaults.Nemesis, defaults.Interval = "", 0
+	}
+	return spec.Trial{Parameters: own.Parameters}.WithDefaults(defaults)
 }
 
 // conclude looks for data races and examines the findings, unless the trials have ended with an error.

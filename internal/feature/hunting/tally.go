@@ -128,6 +128,7 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 	} else if crash != nil {
 		violations, unexpected = append(violations, *crash), append(unexpected, crash.Title())
 	} else {
+		t.Last = run.Result
 		s := run.Result.Statistics
 		t.TestTime += cmp.Or(s.SeriesStep*time.Duration(len(s.Series)), run.Manifest.Faults) // A trial may have no operations.
 		t.addCoverage(run.Result)

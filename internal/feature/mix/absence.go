@@ -83,7 +83,7 @@ func (m *Mix) planAbsence(d *draw, p plan, fixed spec.Trial) plan {
 	if !usually(d.random) && m.faults.contains(p.Nodes, restart) {
 		p.faults.add(restart.timed(instant.high, rounded(p.Duration/2)))
 	}
-	p.Warmup = cmp.Or(fixed.Warmup, max(p.Warmup, min(p.timeFor(warmupOperations), length/2)))
+	p.Quiet = cmp.Or(fixed.Quiet, max(p.Quiet, min(p.timeFor(warmupOperations), length/2)))
 	p.Recovery = cmp.Or(fixed.Recovery, max(p.Recovery, min(p.timeFor(recoveryOperations), length/2)))
 	return p
 }

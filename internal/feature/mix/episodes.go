@@ -123,7 +123,7 @@ func (m *Mix) planEpisodes(d *draw, p *plan, possible []*candidate) {
 		}
 		p.faults = append(p.faults, f)
 	}
-	p.Trial = p.Or(spec.Trial{Warmup: episodeWarmup, Recovery: m.recovery(), Timeout: m.episodeTimeout()})
+	p.Trial = p.Or(spec.Trial{Quiet: episodeWarmup, Recovery: m.recovery(), Timeout: m.episodeTimeout()})
 	if !m.virtual {
 		return
 	}
@@ -238,7 +238,7 @@ func (m *Mix) planLostReplies(d *draw, p *plan, lost []*candidate) {
 		Workload: deal(d, "workload of lost replies", m.duplicateWorkloads()),
 		Nodes:    m.fewestNodes(),
 		Rate:     episodeRate,
-		Warmup:   warmup,
+		Quiet:    warmup,
 		Recovery: m.recovery(),
 		Timeout:  veryPatient,
 	})

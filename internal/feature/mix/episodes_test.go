@@ -103,7 +103,7 @@ func TestLostRepliesComeAlone(t *testing.T) {
 func TestEpisodesWithoutALeader(t *testing.T) {
 	c := packageConfig()
 	target := &c.Trial.Target
-	target.Leader, target.Leaders, target.Leaderships, target.Elected = nil, nil, nil, nil
+	target.Leader, target.Leaderships, target.Elected = nil, nil, nil
 	target.Claim = history.Claim{Guarantees: []string{"last writer wins", "converges"}}
 	trials := drawAll(t, c, 30, 1, nil)
 	wantDrawn(t, trials, []string{"episode:one:"}, []string{"episode:leader", "episode:follower", "moment=election", "return=lead", "with=clock"})
@@ -132,7 +132,7 @@ func TestRolesHaveEpisodesIfOneLeads(t *testing.T) {
 	if others := len(withPatterns(trials)); others < 18 || others > 22 {
 		t.Errorf("%d of 30 seeds have patterns, want two thirds", others)
 	}
-	target.Leader, target.Leaders, target.Leaderships, target.Elected = nil, nil, nil, nil
+	target.Leader, target.Leaderships, target.Elected = nil, nil, nil
 	if possible, _ := New(t.Context(), c).Episodes(); len(possible) > 0 {
 		t.Errorf("servers over a store have %d possible episodes", len(possible))
 	}

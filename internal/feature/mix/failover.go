@@ -23,7 +23,7 @@ type failoverTrial struct {
 // leader serves. If the system names no leader, the victims are random, and the trial only tests that the others serve.
 func (m *Mix) measureFailover(seed uint64) (f failoverTrial) {
 	const rate = 40 // enough to see when service resumes
-	f.Trial = m.fixed.Or(spec.Trial{Nodes: m.fewestNodes(), Rate: rate, Warmup: warmup, Recovery: m.recovery()})
+	f.Trial = m.fixed.Or(spec.Trial{Nodes: m.fewestNodes(), Rate: rate, Quiet: warmup, Recovery: m.recovery()})
 	removals := faults{partition("leader"), pause("leader"), kill("leader"), powerLoss("leader")}
 	if !m.knowsLeader() { // Without an outage, a partition would be held for the whole timeout, in case it has hit a leader.
 		removals = removals[1:]

@@ -20,7 +20,7 @@ func (m *Mix) drawLossBound(d *draw) (p plan, ok bool) {
 		return plan{}, false
 	}
 	p.faults = words
-	p.Trial = m.fixed.Or(spec.Trial{Nodes: m.fewestNodes(), Rate: rate, Warmup: warmup, Recovery: m.recovery()})
+	p.Trial = m.fixed.Or(spec.Trial{Nodes: m.fewestNodes(), Rate: rate, Quiet: warmup, Recovery: m.recovery()})
 	if p.Age == 0 {
 		p.Trial = p.Or(spec.Trial{Settings: m.drawSettings(d)})
 	}

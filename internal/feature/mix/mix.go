@@ -12,7 +12,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"reflect"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,7 +21,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
@@ -87,7 +86,7 @@ type Mix struct {
 
 // fieldsOf returns the settings of t that every seed keeps.
 func fieldsOf(t harness.Trial) spec.Trial {
-	fields := spec.Trial(settings.Of(settings.InTrial(&t)))
+	fields := spec.Of(t)
 	fields.Seed, fields.Age = 0, 0 // Every drawn trial names these itself.
 	if t.Workload != nil {
 		fields.Workload = t.Workload.Name()
@@ -182,7 +181,7 @@ func (m *Mix) Learn(index uint64, runDir string) {
 // Longest returns the largest sum of warm-up, faults phase and recovery that Draw can return.
 func (m *Mix) Longest() time.Duration {
 	_, opening := m.lossBoundFaults()
-	longest := cmp.Or(m.fixed.Warmup, warmup)
+	longest := cmp.Or(m.fixed.Quiet, warmup)
 	longest += cmp.Or(m.fixed.Duration, longestStretched+opening)
 	longest += cmp.Or(m.fixed.Recovery, max(m.recovery(), m.longStaleness()))
 	if len(m.deleting) > 0 {
@@ -193,10 +192,10 @@ func (m *Mix) Longest() time.Duration {
 
 // withoutKept clears the fields of t that come from Config.Trial.
 func (m *Mix) withoutKept(t spec.Trial) spec.Trial {
-	fields, kept := reflect.ValueOf(&t).Elem(), reflect.ValueOf(m.kept)
-	for i := range fields.NumField() {
-		if field := fields.Field(i); field.Comparable() && field.Equal(kept.Field(i)) {
-			field.SetZero()
+	kept := m.kept.Fields()
+	for i, field := range t.Fields() {
+		if field.Flag != "set" && slices.Equal(field.Words(), kept[i].Words()) {
+			field.Clear()
 		}
 	}
 	t.Settings = maps.Clone(t.Settings) // so that callers do not share a map

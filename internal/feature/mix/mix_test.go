@@ -43,7 +43,7 @@ func drawAll(t *testing.T, c Config, seeds, parallel int, runDir func(index int)
 			for i := int(next.Add(1)) - 1; i < seeds; i = int(next.Add(1)) - 1 {
 				seed, dir := 1+uint64(i), ""
 				trial, err := m.Draw(t.Context(), uint64(i), seed)
-				if length := trial.Warmup + trial.Duration + trial.Recovery; err != nil || trial.Seed != seed || length > m.Longest() {
+				if length := trial.Quiet + trial.Duration + trial.Recovery; err != nil || trial.Seed != seed || length > m.Longest() {
 					t.Errorf("seed %d: %v, %v", seed, trial.Flags(), err)
 				}
 				if runDir != nil {
@@ -120,7 +120,7 @@ func TestFixedFieldsStay(t *testing.T) {
 	setting := c.Trial.Target.Settings[0]
 	c.Trial.Target.Defaults = harness.Defaults{Nodes: 3, Rate: 1}
 	c.Fixed = spec.Trial{
-		Workload: "set", Nemesis: "kill", Interval: time.Second, Rate: 77, Warmup: 1, Duration: 2, Recovery: 3, Timeout: 4, SyncTime: 5,
+		Workload: "set", Nemesis: "kill", Interval: time.Second, Rate: 77, Quiet: 1, Duration: 2, Recovery: 3, Timeout: 4, SyncTime: 5,
 		Settings: map[string]string{setting.Name: setting.Values[0]},
 	}
 	for _, got := range drawAll(t, c, 50, 1, nil) {

@@ -23,7 +23,7 @@ type plan struct {
 
 // draw returns a trial with the fixed fields. Ahead is as in aging.Start.
 func (m *Mix) draw(d *draw, fixed spec.Trial, ahead int) plan {
-	p := plan{Trial: fixed.Or(spec.Trial{Warmup: warmup, Recovery: m.recovery()})}
+	p := plan{Trial: fixed.Or(spec.Trial{Quiet: warmup, Recovery: m.recovery()})}
 	chosen, interval := m.drawPace(d, &p)
 	if p.Age == 0 {
 		p.Trial = p.Or(spec.Trial{Nodes: deal(d, "nodes", m.nodes), Settings: m.drawSettings(d)})

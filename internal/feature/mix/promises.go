@@ -42,7 +42,7 @@ func (m *Mix) Attribute(result checker.Result) checker.Result {
 	}
 	named := xslices.Set(m.NamedFaults(), func(p checker.Promise) string { return p.Name })
 	fixed := m.fixed
-	choseTiming := !hasFixedTiming(fixed) && max(fixed.Duration, fixed.Recovery, fixed.SettleTimeout) == 0 && fixed.Operations == 0
+	choseTiming := !hasFixedTiming(fixed) && max(fixed.Duration, fixed.Recovery, fixed.Timeouts.Settle) == 0 && fixed.Operations == 0
 	result.Promises = xslices.FilterMap(result.Promises, func(p checker.Promise) (checker.Promise, bool) {
 		if p.FixedTiming && choseTiming {
 			p.Required = true

@@ -104,7 +104,7 @@ func (m *Mix) valuesTrial(workload string, size int) spec.Trial {
 	t.Interval, t.Waits = 0, nil
 	t.Operations = 0
 	t.Rate = rate
-	t.Warmup = warmup
+	t.Quiet = warmup
 	t.Duration = time.Second
 	t.Recovery = m.recovery()
 	return t

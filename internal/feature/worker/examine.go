@@ -14,7 +14,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
 	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -30,7 +29,7 @@ func TrialToExamine(ctx context.Context, c spec.Catalog, described spec.Trial, t
 		request.Lookup = func(name string) (cluster.World, error) { return c.World(spec.Trial{World: name}, target) }
 	}
 	trial, err := worldsetup.Choose(ctx, harness.Trial{Target: target}, request)
-	settings.Override(settings.InTrial(&trial), (*settings.Values)(&described))
+	described.Override(&trial)
 	return trial, err
 }
 

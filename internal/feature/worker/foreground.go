@@ -49,7 +49,8 @@ func (f Foreground) Repeats() bool { return f.binary.Repeats || overlay.Repeats(
 func (f Foreground) Run(ctx context.Context, described spec.Trial, trial harness.Trial) (*history.Run, checker.Result, error) {
 	trial.Pack = ChecksPacked(trial.Workload)
 	if f.binary.Path == "" {
-		return harness.Run(caller.WithArgs(ctx, caller.Args{MayLackDeletes: mayLackDeletes(ctx, trial)}), trial)
+		caller.Of(&trial).MayLackDeletes = mayLackDeletes(ctx, trial)
+		return harness.Run(ctx, trial)
 	}
 	described.Seed = trial.Seed
 	sent := orderFor(described)

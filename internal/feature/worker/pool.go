@@ -121,7 +121,7 @@ func (p *Pool) Ages(trial spec.Trial, writes int) ([]aging.Start, error) {
 func clusterOf(t spec.Trial) string {
 	return spec.Trial{
 		Target: t.Target, World: t.World, Nodes: t.Nodes, Settings: t.Settings, ValueSize: t.ValueSize,
-		StartTimeout: t.StartTimeout, ReadyTimeout: t.ReadyTimeout,
+		Timeouts: harness.Timeouts{Start: t.Timeouts.Start, Ready: t.Timeouts.Ready},
 	}.Command("")
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/exact"
-	"github.com/rashomon-io/rashomon/internal/execution/settings"
 )
 
 // A simulated history depends on more than the trial's settings: on whether each was given or derived, and on every
@@ -71,7 +70,7 @@ func unchangedReplay(trial spec.Trial) (spec.Trial, bool) {
 		return whole, false
 	}
 	recorded, err := spec.Trial{Replay: whole.Replay}.WithReplayed()
-	changes := settings.Compare(settings.Values(whole), settings.Values(recorded))
+	changes := whole.ChangesFrom(recorded)
 	return whole, err == nil && !changes.Target && !changes.Run
 }
 
@@ -106,7 +105,7 @@ func (r Runner) resolveOrder(ctx context.Context, sent order, args *caller.Args)
 
 // digestOf changes with the build, and with each setting that a target's defaults or a test's code can give a trial.
 func digestOf(trial harness.Trial) string {
-	given := spec.Trial(settings.Of(settings.InTrial(&trial)))
+	given := spec.Of(trial)
 	given.Engine = ""
 	given.CheckTime = 0
 	given.CheckMemoryMiB = 0

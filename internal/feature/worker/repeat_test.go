@@ -16,13 +16,13 @@ import (
 )
 
 // asked names its faults in an order that the manifest does not keep, and leaves most settings open.
-var asked = spec.Trial{Target: "store", Nemesis: "flaky,default", World: "sim", Warmup: time.Second, Seed: 7}
+var asked = spec.Trial{Target: "store", Nemesis: "flaky,default", World: "sim", Quiet: time.Second, Seed: 7}
 
 // runnerWith returns a runner whose target has a default number of nodes. It lists the trials that it resolves.
 func runnerWith(nodes int, resolved *[]spec.Trial) Runner {
 	return Runner{Resolve: func(_ context.Context, described spec.Trial) (harness.Trial, error) {
 		*resolved = append(*resolved, described)
-		return harness.Trial{Nodes: nodes, Quiet: described.Warmup, Seed: described.Seed}, nil
+		return harness.Trial{Nodes: nodes, Quiet: described.Quiet, Seed: described.Seed}, nil
 	}}
 }
 

@@ -100,7 +100,8 @@ func (r Runner) run(ctx context.Context, described order, dir string) (checker.R
 	if trial.Age > 0 {
 		args.AgedBy = AgingWorkload(ctx, trial)
 	}
-	_, result, err := harness.Run(caller.WithArgs(ctx, args), trial)
+	*caller.Of(&trial) = args
+	_, result, err := harness.Run(ctx, trial)
 	if failed := args.Inspection.Save(dir); failed != nil {
 		return result, errors.Join(err, failed)
 	}

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
@@ -21,5 +21,6 @@ func TestHunt(t *testing.T) {
 		t.Fatal(err)
 	}
 	trial := harness.Trial{Target: target, Nemesis: faults, Seed: 1, Nodes: 3, Duration: 2 * time.Second, Rate: 20}
-	hunt.Check(t, trial, hunt.Options{Seeds: 20, Dir: t.TempDir()})
+	trial.Dir = t.TempDir()
+	rashomontest.Hunt(t, trial, rashomontest.HuntOptions{Seeds: 20})
 }

@@ -67,7 +67,7 @@ func runInMemory(t *testing.T, client *memoryClient, described spec.Trial, guara
 		Name: "memory", Program: raft.Target(raft.Options{}).Program, Claim: history.Claim{Guarantees: []string{guarantee}},
 		Open: func(context.Context, cluster.Cluster, cluster.Node) (harness.Client, error) { return client, nil },
 	}
-	described = described.Or(spec.Trial{Nodes: 1, Seed: 1, Rate: 50, Duration: time.Second, SettleTimeout: time.Second})
+	described = described.Or(spec.Trial{Nodes: 1, Seed: 1, Rate: 50, Duration: time.Second, Timeouts: harness.Timeouts{Settle: time.Second}})
 	trial, err := spec.Catalog{}.Apply(t.Context(), described, harness.Trial{Target: target, World: sim.World(), Dir: t.TempDir()})
 	if err == nil {
 		_, result, err = harness.Run(t.Context(), trial)

@@ -68,7 +68,7 @@ func TestReplay(t *testing.T) {
 	testtier.Full(t, "simulates trials")
 	first, result := replayIn(t, true, spec.Trial{
 		Target: "paxos", Nemesis: "latency,overlap", Interval: 300 * time.Millisecond, Nodes: 3, Rate: 100, Seed: 5,
-		Warmup: 200 * time.Millisecond, Duration: time.Second, Recovery: 500 * time.Millisecond,
+		Quiet: 200 * time.Millisecond, Duration: time.Second, Recovery: 500 * time.Millisecond,
 		Settings: map[string]string{batch.Name: batch.Values[1]}, SyncTime: 2 * time.Millisecond,
 	})
 	result.Violations = []anomaly.Violation{{Anomaly: anomaly.StaleRead}} // as if it had a bug that is now fixed

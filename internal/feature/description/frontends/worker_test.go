@@ -101,7 +101,7 @@ func TestComposeWorkerWithoutPortRunsFromGo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	harness.Check(t, harness.Trial{
+	rashomontest.Run(t, harness.Trial{
 		Target: target, Workload: workloads.Register{}, Nemesis: nemesis.Kills("n3"),
 		Rate: 50, Duration: 4 * time.Second, Dir: t.TempDir(),
 	})

@@ -62,11 +62,11 @@ func TestRunPassesACorrectSystem(t *testing.T) {
 func TestADefaultCheckWithEpisodesHasFewerSeeds(t *testing.T) {
 	testtier.Nightly(t, "runs two default hunts")
 	trial := harness.Trial{Target: paxos.Target(paxos.Options{}), Seed: 1}
-	if result := hunting.Check(t, hunting.HuntTrial, trial, hunting.Options{Dir: t.TempDir()}); result.Trials != 50 {
+	if result := hunting.Check(t, hunting.ForHunt, trial, hunting.Options{Dir: t.TempDir()}); result.Trials != 50 {
 		t.Errorf("a hunt with episodes ran %d trials, want 50", result.Trials)
 	}
 	trial.Duration, trial.Rate = 2*time.Second, 30
-	if result := hunting.Check(t, hunting.HuntTrial, trial, hunting.Options{Dir: t.TempDir()}); result.Trials != 100 {
+	if result := hunting.Check(t, hunting.ForHunt, trial, hunting.Options{Dir: t.TempDir()}); result.Trials != 100 {
 		t.Errorf("a hunt with a fixed duration ran %d trials, want 100", result.Trials)
 	}
 }

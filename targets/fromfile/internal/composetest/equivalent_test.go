@@ -13,9 +13,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -26,11 +26,11 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestRedis(t *testing.T) { harness.Check(t, trial(t, "redis", "redis:7", docker.World())) }
+func TestRedis(t *testing.T) { rashomontest.Run(t, trial(t, "redis", "redis:7", docker.World())) }
 
 func TestPostgres(t *testing.T) {
 	testtier.Nightly(t, "creates three databases")
-	harness.Check(t, trial(t, "postgres", "postgres:15", docker.World()))
+	rashomontest.Run(t, trial(t, "postgres", "postgres:15", docker.World()))
 }
 
 func TestSimulated(t *testing.T) {
@@ -38,8 +38,8 @@ func TestSimulated(t *testing.T) {
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		t.Skip("only linux/amd64 simulates images")
 	}
-	hunt.Check(t, trial(t, "redis", "redis:7", sim.World()), hunt.Options{Seeds: 1})
-	hunt.Check(t, trial(t, "postgres", "postgres:15", sim.World()), hunt.Options{Seeds: 1})
+	rashomontest.Hunt(t, trial(t, "redis", "redis:7", sim.World()), rashomontest.HuntOptions{Seeds: 1})
+	rashomontest.Hunt(t, trial(t, "postgres", "postgres:15", sim.World()), rashomontest.HuntOptions{Seeds: 1})
 }
 
 // trial loads a file of testdata, whose node starts only if all other services work.

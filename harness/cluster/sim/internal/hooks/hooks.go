@@ -75,7 +75,7 @@ var (
 )
 
 // ErrUnpatched means that the program was not built with the patched runtime.
-var ErrUnpatched = errors.New("every node but a Program.Run can be simulated only with the patched Go runtime; use hunt.Check, or run the test with rashomon test")
+var ErrUnpatched = errors.New("every node but a Program.Run can be simulated only with the patched Go runtime; use package rashomontest, or run the test with rashomon test")
 
 // Available returns nil, or why this program cannot simulate processes.
 func Available() error {

@@ -28,12 +28,17 @@ import (
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// A trial under go test, whose deadline is of real time.
-func TestCheck(t *testing.T) {
-	harness.Check(t, harness.Trial{
+func TestTrialPasses(t *testing.T) {
+	run, result, err := harness.Run(t.Context(), harness.Trial{
 		Target: paxos.Target(paxos.Options{}), World: sim.World(), Workload: workloads.Register{}, Nemesis: nemesis.Combine(nemesis.Partitions(), nemesis.Kills()),
 		Duration: 5 * time.Second, Rate: 100, Seed: 1, Dir: filepath.Join(t.TempDir(), "run"),
 	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result.AsClaimed != checker.AsClaimed {
+		t.Error(harness.Summary(run, result))
+	}
 }
 
 // A panic of a node ends the whole process, which tells that it was a node's. What was recorded

@@ -45,7 +45,7 @@ func TestPlay(t *testing.T) {
 
 func TestCompare(t *testing.T) { rashomontest.Compare(t, store, store) }
 
-func TestCheck(t *testing.T) {
+func TestTrial(t *testing.T) {
 	target, err := store.Target()
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestCheck(t *testing.T) {
 		t.Fatal(err)
 	}
 	trial := harness.Trial{Target: target, Workload: workloads.Register{}, World: sim.World(), Seed: 1, Duration: 5 * time.Second, Nemesis: faults}
-	harness.Check(t, trial)
+	rashomontest.Run(t, trial)
 }
 
 type client struct {

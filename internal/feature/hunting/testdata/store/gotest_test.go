@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
-	"github.com/rashomon-io/rashomon/harness/hunt"
+	"github.com/rashomon-io/rashomon/rashomontest"
 )
 
 // A hooked client calls a function before each write.
@@ -67,7 +67,7 @@ func TestAction(t *testing.T) {
 			return hooked{opened.(client), action}, err
 		}
 	}
-	hunt.Check(t, trial, hunt.Options{Seeds: 2, Shrink: -1})
+	rashomontest.Hunt(t, trial, rashomontest.HuntOptions{Seeds: 2, Shrink: -1})
 }
 
 // TestLateChecks has checks that can pass only in a process that runs the whole test and no trial.
@@ -88,7 +88,7 @@ func TestLateChecks(t *testing.T) {
 			}
 		}()
 	}
-	hunt.Check(t, harness.Trial{Target: target(""), Nodes: 1, Seed: 1, Duration: 3 * time.Second}, hunt.Options{Seeds: 2})
+	rashomontest.Hunt(t, harness.Trial{Target: target(""), Nodes: 1, Seed: 1, Duration: 3 * time.Second}, rashomontest.HuntOptions{Seeds: 2})
 	published = true
 }
 
@@ -143,12 +143,12 @@ func TestDelete(t *testing.T) {
 	if os.Getenv("DELETE") == "requested" {
 		trial.Deletes = 25
 	}
-	hunt.Check(t, trial, hunt.Options{Seeds: 2, Shrink: -1})
+	rashomontest.Hunt(t, trial, rashomontest.HuntOptions{Seeds: 2, Shrink: -1})
 }
 
 // TestEndless does not end by itself.
 func TestEndless(t *testing.T) {
-	hunt.Check(t, harness.Trial{Target: target("forget"), Nodes: 1, Seed: 1}, hunt.Options{For: time.Hour, KeepGoing: true})
+	rashomontest.Hunt(t, harness.Trial{Target: target("forget"), Nodes: 1, Seed: 1}, rashomontest.HuntOptions{For: time.Hour, KeepGoing: true})
 }
 
 // TestKnown accepts the finding in KNOWN.
@@ -157,5 +157,5 @@ func TestKnown(t *testing.T) {
 	if finding := os.Getenv("KNOWN"); finding != "" {
 		system.Claim.Known = map[string]string{finding: "a reason"}
 	}
-	hunt.Check(t, harness.Trial{Target: system, Nodes: 1, Seed: 1}, hunt.Options{Seeds: 24, Shrink: -1})
+	rashomontest.Hunt(t, harness.Trial{Target: system, Nodes: 1, Seed: 1}, rashomontest.HuntOptions{Seeds: 24, Shrink: -1})
 }

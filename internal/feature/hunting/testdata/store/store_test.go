@@ -19,8 +19,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/hunt"
 	"github.com/rashomon-io/rashomon/nemesis"
+	"github.com/rashomon-io/rashomon/rashomontest"
 )
 
 var bug = flag.String("bug", os.Getenv("STORE_BUG"), "the planted bug")
@@ -29,22 +29,22 @@ var duration = flag.Duration("duration", 3*time.Second, "how long TestProcesses 
 func TestStore(t *testing.T) {
 	fmt.Println("output before the hunt must not disturb the workers")
 	t.Run("one node (default)", func(t *testing.T) {
-		first := hunt.Check(t, harness.Trial{Target: target(""), Nodes: 1, Seed: 1}, hunt.Options{Seeds: 2})
+		first := rashomontest.Hunt(t, harness.Trial{Target: target(""), Nodes: 1, Seed: 1}, rashomontest.HuntOptions{Seeds: 2})
 		if first.Trials != 2 {
 			t.Fatalf("the first hunt ran %d trials", first.Trials)
 		}
-		hunt.Check(t, harness.Trial{Target: target(*bug), Nodes: 1, Seed: 1}, hunt.Options{Seeds: 20, Shrink: 2 * time.Second})
+		rashomontest.Hunt(t, harness.Trial{Target: target(*bug), Nodes: 1, Seed: 1}, rashomontest.HuntOptions{Seeds: 20, Shrink: 2 * time.Second})
 	})
 }
 
 func TestExplained(t *testing.T) {
-	hunt.Check(t, harness.Trial{Target: target(*bug), Nodes: 1, Seed: 1}, hunt.Options{Seeds: 20, Shrink: -1, Explain: time.Second})
+	rashomontest.Hunt(t, harness.Trial{Target: target(*bug), Nodes: 1, Seed: 1}, rashomontest.HuntOptions{Seeds: 20, Shrink: -1, Explain: time.Second})
 }
 
 func TestProcesses(t *testing.T) {
-	hunt.Check(t, harness.Trial{
+	rashomontest.Hunt(t, harness.Trial{
 		Target: target(*bug), World: process.World(), Nodes: 1, Seed: 1, Nemesis: nemesis.Kills(), Duration: *duration,
-	}, hunt.Options{Seeds: 1})
+	}, rashomontest.HuntOptions{Seeds: 1})
 }
 
 func target(bug string) harness.Target {
