@@ -3,7 +3,8 @@ package command
 import (
 	"errors"
 	"strconv"
-	"strings"
+
+	"github.com/docker/go-units"
 )
 
 // A byteSize is a flag value in bytes, such as 4096, 64KiB or 1MiB.
@@ -14,16 +15,10 @@ func (b *byteSize) String() string { return strconv.Itoa(int(*b)) }
 func (*byteSize) Type() string { return "size" }
 
 func (b *byteSize) Set(text string) error {
-	unit := 1
-	if digits, ok := strings.CutSuffix(text, "KiB"); ok {
-		text, unit = digits, 1<<10
-	} else if digits, ok := strings.CutSuffix(text, "MiB"); ok {
-		text, unit = digits, 1<<20
-	}
-	count, err := strconv.ParseUint(text, 10, 32)
-	if err != nil {
+	size, err := units.RAMInBytes(text)
+	if err != nil || size < 0 {
 		return errors.New("must be a number of bytes, such as 4096, 64KiB or 1MiB")
 	}
-	*b = byteSize(int(count) * unit)
+	*b = byteSize(size)
 	return nil
 }

@@ -48,7 +48,7 @@ func (c Command) checkCommand() *cobra.Command {
   - the log of a Jepsen or Porcupine test
   - the text format of Plume, PolySI and AWDIT
 
-A file may be compressed with gzip or encoded in UTF-16. The path - is standard input.
+A file may be compressed with gzip or encoded in UTF-16 with a byte order mark. The path - is standard input.
 
 A run directory is never changed. The output names any difference from its stored
 result, and --dir saves a copy of the run with the new result and a report. A truncated

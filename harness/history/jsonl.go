@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -171,28 +172,9 @@ func decode(line []byte, into any) error {
 	if _, isPart := into.(*any); isPart { // of a line, which is looked at as a whole
 		return nil
 	}
-	return unique(json.NewDecoder(bytes.NewReader(line)))
-}
-
-// unique refuses sound JSON with a field that stands twice, of which the last would count.
-func unique(decoder *json.Decoder) error {
-	token, err := decoder.Token()
-	if token != json.Delim('{') && token != json.Delim('[') {
-		return err
-	}
-	seen := map[json.Token]bool{}
-	for err == nil && decoder.More() {
-		if token == json.Delim('{') {
-			name, _ := decoder.Token()
-			if seen[name] {
-				return fmt.Errorf("duplicate field %.40q", name)
-			}
-			seen[name] = true
-		}
-		err = unique(decoder)
-	}
-	if err == nil {
-		_, err = decoder.Token() // the end
+	err := jsontext.NewDecoder(bytes.NewBuffer(line), jsontext.AllowInvalidUTF8(true)).SkipValue()
+	if duplicate, ok := errors.AsType[*jsontext.SyntacticError](err); ok && errors.Is(err, jsontext.ErrDuplicateName) {
+		return fmt.Errorf("duplicate field %.40q", duplicate.JSONPointer.LastToken())
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // ProbesFile is the file of a run directory that holds [Probes].
@@ -151,10 +152,7 @@ func WriteProbes(dir string, probes *Probes) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(path+".tmp", append(text, '\n'), 0o666); err != nil {
-		return err
-	}
-	return os.Rename(path+".tmp", path)
+	return textfile.Replace(path, append(text, '\n'), 0o666)
 }
 
 // readProbes reads the ProbesFile of a run directory, if there is one. A file without a version

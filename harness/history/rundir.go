@@ -13,6 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/rundir"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // What a run directory holds, and the link beside it.
@@ -99,7 +100,7 @@ func WriteManifest(dir string, m Manifest) error {
 // WriteJSON writes value to the file at path, indented. A reader finds the old
 // file or the whole new one, also after a crash. It does not replace a trial.json,
 // result.json, comparison.json or textbook.json that a newer version wrote.
-func WriteJSON(path string, value any) (err error) {
+func WriteJSON(path string, value any) error {
 	if err := fileversion.CheckFile(path); err != nil {
 		return err
 	}
@@ -107,18 +108,7 @@ func WriteJSON(path string, value any) (err error) {
 	if err != nil {
 		return fmt.Errorf("cannot write %s: %w", path, err)
 	}
-	fresh, err := os.Create(path + ".tmp")
-	if err != nil {
-		return err
-	}
-	_, err = fresh.Write(append(text, '\n'))
-	if err = errors.Join(err, fresh.Sync(), fresh.Close()); err == nil {
-		err = os.Rename(fresh.Name(), path)
-	}
-	if err != nil {
-		os.Remove(fresh.Name())
-	}
-	return err
+	return textfile.Replace(path, append(text, '\n'), 0o666)
 }
 
 // ReadRun reads trial.json, history.jsonl, nemesis.jsonl and the nodes' Steps; the last

@@ -214,12 +214,6 @@ func TestWriteJSONKeepsTheOldFile(t *testing.T) {
 	if err := WriteJSON(path, func() {}); err == nil {
 		t.Error("a function is no JSON")
 	}
-	if err := os.Mkdir(path+".tmp", 0o777); err != nil {
-		t.Fatal(err)
-	}
-	if err := WriteJSON(path, 2); err == nil {
-		t.Error("wrote through a directory")
-	}
 	if text, err := os.ReadFile(path); err != nil || string(text) != "1\n" {
 		t.Errorf("left %q, %v", text, err)
 	}

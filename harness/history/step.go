@@ -1,8 +1,6 @@
 package history
 
 import (
-	"bufio"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -12,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // A Step is what a node's own copy of a replicated log says that happened to it: the
@@ -145,20 +145,11 @@ func WriteSteps(dir, node string, steps []Step) error {
 	if err := os.MkdirAll(filepath.Join(dir, StepsDir), 0o777); err != nil {
 		return err
 	}
-	path := stepsPath(dir, node)
-	file, err := os.Create(path + ".tmp")
-	if err != nil {
-		return err
-	}
-	out := bufio.NewWriter(file)
+	var text []byte
 	for _, step := range steps {
-		out.WriteString(step.String())
-		out.WriteByte('\n')
+		text = append(append(text, step.String()...), '\n')
 	}
-	if err := errors.Join(out.Flush(), file.Close()); err != nil {
-		return err
-	}
-	return os.Rename(file.Name(), path)
+	return textfile.Replace(stepsPath(dir, node), text, 0o666)
 }
 
 // readSteps reads what a run directory has of the nodes' steps; nil if it has none.

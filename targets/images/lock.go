@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"github.com/rashomon-io/rashomon/internal/base/lockfile"
 )
 
 // tryLock takes the lock of image builds, which vanishes with its process. It returns nil if another build has it. On Linux,
@@ -27,13 +29,9 @@ func tryLock(goos string) (held io.Closer, err error) {
 }
 
 func lockFile(path string) (io.Closer, error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
+	file, err := lockfile.Take(path, 0o600, syscall.LOCK_EX|syscall.LOCK_NB)
 	if err != nil {
 		return nil, err
-	}
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		file.Close()
-		return nil, os.NewSyscallError("flock", err)
 	}
 	return file, nil
 }

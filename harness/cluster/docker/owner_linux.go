@@ -1,24 +1,24 @@
 package docker
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
+	"strconv"
+
+	"github.com/rashomon-io/rashomon/internal/base/proc"
 )
 
 // startOf returns when a process started, in clock ticks since boot, and
 // whether there is such a process. A zombie has ended.
 func startOf(pid int) (start string, running bool) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	// "pid (name) state …", where the name may hold anything (proc(5)).
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	if err != nil || len(fields) < 20 {
+	stat := proc.StatOf(pid)
+	if stat.Name == "" { // It has ended, or may be hidden from this user.
+		_, err := os.Stat(fmt.Sprint("/proc/", pid))
 		return "unknown", !errors.Is(err, fs.ErrNotExist)
 	}
-	return fields[19], fields[0] != "Z"
+	return strconv.Itoa(stat.Started), !stat.IsDead()
 }
 
 func pidNamespace() string {

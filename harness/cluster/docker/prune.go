@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/base/lockfile"
 )
 
 // holdImages keeps other processes of this user from removing old images, until release is called. Whoever
@@ -31,20 +31,11 @@ func lockImages(how int) (release func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	lock, err := os.OpenFile(filepath.Join(dir, "images.lock"), os.O_CREATE|os.O_RDWR, 0o644)
+	lock, err := lockfile.Take(filepath.Join(dir, "images.lock"), 0o644, how)
 	if err != nil {
 		return nil, err
 	}
-	for {
-		switch err := unix.Flock(int(lock.Fd()), how); err {
-		case nil:
-			return func() { lock.Close() }, nil
-		case unix.EINTR:
-		default:
-			lock.Close()
-			return nil, os.NewSyscallError("flock", err)
-		}
-	}
+	return func() { lock.Close() }, nil
 }
 
 // pruneHelpers removes the unused helper images that a new build of the same program has replaced, and

@@ -58,9 +58,8 @@ func decode(r io.Reader) (*decoded, error) {
 			return nil, fmt.Errorf("the file is %s; unpack it first", c.name)
 		}
 	}
-	text, err := textfile.UTF8(in)
-	d.Reader = textfile.LimitBlank(text)
-	return d, err
+	d.Reader = textfile.LimitBlank(textfile.UTF8(in))
+	return d, nil
 }
 
 func (d *decoded) Read(p []byte) (n int, err error) {

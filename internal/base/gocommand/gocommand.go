@@ -3,6 +3,7 @@ package gocommand
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/lockfile"
 )
 
 // New returns a command in a process group of its own, so that compilers and linkers are killed
@@ -44,22 +46,15 @@ const LockEvery = 100 * time.Millisecond
 // Lock waits for an exclusive lock on the file, which it creates if necessary. The lock is
 // released when the process exits.
 func Lock(ctx context.Context, path string) (unlock func(), err error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
-	if err != nil {
-		return nil, err
-	}
 	for {
-		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		switch err {
-		case nil:
+		file, err := lockfile.Take(path, 0o644, unix.LOCK_EX|unix.LOCK_NB)
+		if err == nil {
 			return func() { file.Close() }, nil
-		case unix.EWOULDBLOCK, unix.EINTR:
-		default:
-			file.Close()
-			return nil, os.NewSyscallError("flock", err)
+		}
+		if !errors.Is(err, unix.EWOULDBLOCK) {
+			return nil, err
 		}
 		if !concurrently.Sleep(ctx, LockEvery) {
-			file.Close()
 			return nil, ctx.Err()
 		}
 	}

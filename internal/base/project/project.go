@@ -142,13 +142,19 @@ func bases(dir string) []string {
 // moduleOf returns the path of the Go module that contains a file, or "".
 func moduleOf(path string) string {
 	for _, dir := range ancestors(filepath.Dir(path)) {
-		if text, err := os.ReadFile(filepath.Join(dir, "go.mod")); err == nil {
-			for line := range strings.Lines(string(text)) {
-				if words := strings.Fields(line); len(words) >= 2 && words[0] == "module" {
-					return strings.Trim(words[1], `"`)
-				}
-			}
-			break
+		if module := ModuleIn(dir); module != "" {
+			return module
+		}
+	}
+	return ""
+}
+
+// ModuleIn returns the module path in a directory's go.mod, or "" if it has none.
+func ModuleIn(dir string) string {
+	text, _ := os.ReadFile(filepath.Join(dir, "go.mod"))
+	for line := range strings.Lines(string(text)) {
+		if words := strings.Fields(line); len(words) >= 2 && words[0] == "module" {
+			return strings.Trim(words[1], `"`)
 		}
 	}
 	return ""

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -18,11 +20,7 @@ func encode(text string, order binary.AppendByteOrder) (encoded []byte) {
 }
 
 func decode(content []byte) (string, error) {
-	r, err := UTF8(iotest.HalfReader(bytes.NewReader(content)))
-	if err != nil {
-		return "", err
-	}
-	text, err := io.ReadAll(r)
+	text, err := io.ReadAll(UTF8(iotest.HalfReader(bytes.NewReader(content))))
 	return string(text), err
 }
 
@@ -31,8 +29,6 @@ func TestEncodings(t *testing.T) {
 	for name, content := range map[string][]byte{
 		"UTF-8":              []byte(text),
 		"UTF-8 with mark":    []byte("\ufeff" + text),
-		"UTF-16LE":           encode(text, binary.LittleEndian),
-		"UTF-16BE":           encode(text, binary.BigEndian),
 		"UTF-16LE with mark": encode("\ufeff"+text, binary.LittleEndian),
 		"UTF-16BE with mark": encode("\ufeff"+text, binary.BigEndian),
 	} {
@@ -42,10 +38,16 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
-func TestInvalidText(t *testing.T) {
-	for _, content := range []string{"\xff\xfea\x00b", "\xff\xfea\x00\x3d\xd8", "\xff\xfe\x3d\xd8a\x00", "\xff\xfe\x00\x00a\x00\x00\x00"} {
-		if got, err := decode([]byte(content)); err == nil {
-			t.Errorf("%q was read as %q", content, got)
-		}
+func TestFailedReplaceLeavesNothing(t *testing.T) {
+	dir := t.TempDir()
+	occupied := filepath.Join(dir, "result.json")
+	if err := os.Mkdir(occupied, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := Replace(occupied, []byte("new"), 0o600); err == nil {
+		t.Error("a file has replaced a directory")
+	}
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 1 {
+		t.Errorf("the directory has %v, %v", entries, err)
 	}
 }

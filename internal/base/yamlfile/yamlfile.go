@@ -46,11 +46,7 @@ func Read(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
-	text, err := textfile.UTF8(file)
-	var content []byte
-	if err == nil {
-		content, err = io.ReadAll(io.LimitReader(text, maxBytes+1))
-	}
+	content, err := io.ReadAll(io.LimitReader(textfile.UTF8(file), maxBytes+1))
 	if _, named := err.(*os.PathError); named {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // campaignDir is the subdirectory of a campaign's directory that has its coverage. It contains a [Tally] for each
@@ -61,10 +62,7 @@ func (t *Tally) save(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return err
 	}
-	if err := os.WriteFile(path+".part", append(text, '\n'), 0o666); err != nil {
-		return err
-	}
-	return os.Rename(path+".part", path)
+	return textfile.Replace(path, append(text, '\n'), 0o666)
 }
 
 // eachTally calls visit with each saved tally and the name of its file.

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/paths"
+	"github.com/rashomon-io/rashomon/internal/base/project"
 )
 
 // A source says where a package is found.
@@ -74,10 +75,7 @@ func (s source) name() string {
 	return Name(s.pkg)
 }
 
-var (
-	majorVersion = regexp.MustCompile(`^v([2-9]|[1-9][0-9]+)$`)
-	moduleLine   = regexp.MustCompile(`(?m)^\s*module\s+"?([^\s"]+)`)
-)
+var majorVersion = regexp.MustCompile(`^v([2-9]|[1-9][0-9]+)$`)
 
 // Name returns the name that go install gives the package's binary: the last element of its import
 // path that is not a major version. For a directory, Name reads the enclosing go.mod.
@@ -99,9 +97,8 @@ func importPath(dir string) string {
 		dir = absolute
 	}
 	for root := dir; root != filepath.Dir(root); root = filepath.Dir(root) {
-		text, _ := os.ReadFile(filepath.Join(root, "go.mod"))
-		if match := moduleLine.FindSubmatch(text); match != nil {
-			return string(match[1]) + dir[len(root):]
+		if module := project.ModuleIn(root); module != "" {
+			return module + dir[len(root):]
 		}
 	}
 	return dir

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/internal/base/lazy"
+	"github.com/rashomon-io/rashomon/internal/base/project"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
@@ -25,7 +26,6 @@ var (
 	listenCall = lazy.Regexp(`\.(Listen(TCP|AndServe\w*)?|Serve(TLS)?)\(`)
 	nodeFlag   = flagNamed(`listen|bind|peer|join|raft|bootstrap|advertise|data-?dir`)
 	loadFlag   = flagNamed(`concurren|clients|workers|requests|duration|qps|rps|ops|ratio\b`)
-	moduleLine = lazy.Regexp(`(?m)^module\s+"?([^\s"]+)`)
 )
 
 // flagNamed matches the definition of a flag whose name has a word that begins in one of these ways.
@@ -38,10 +38,7 @@ func flagNamed(words string) func() *regexp.Regexp {
 func serverPackages(root string) (dirs []string) {
 	scores := map[string]int{}
 	tree := sourceTree{root: root, listening: map[string]bool{}}
-	goMod, _ := os.ReadFile(filepath.Join(root, "go.mod")) // Without it, imports are not followed.
-	if match := moduleLine().FindSubmatch(goMod); match != nil {
-		tree.module = string(match[1])
-	}
+	tree.module = project.ModuleIn(root) // Without one, imports are not followed.
 	walkPackages(root, func(dir string) bool {
 		pkg, err := build.ImportDir(dir, 0)
 		if err != nil || !pkg.IsCommand() || len(pkg.GoFiles)+len(pkg.CgoFiles) == 0 {

@@ -2,11 +2,11 @@ package tracer
 
 import (
 	"cmp"
-	"crypto/rand"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
+	"uuid"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 )
@@ -50,12 +50,7 @@ func (m *program) publishMachine() {
 }
 
 // randomUUID returns a line with a UUID of version 4.
-func randomUUID() string {
-	id := make([]byte, 16)
-	_, _ = rand.Read(id) // it cannot fail
-	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x\n", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
-}
+func randomUUID() string { return uuid.NewV4().String() + "\n" }
 
 // cpuFlags returns the instruction sets that cpuid reports, with their names in /proc/cpuinfo.
 func cpuFlags() string {
