@@ -49,3 +49,12 @@ func Clean(text string, limit int) string { return view.Clean(text, limit) }
 
 // Counted formats a number with its noun: "1 violation", "2,000 violations".
 func Counted(n int, noun string) string { return view.Counted(n, noun) }
+
+// Page writes the report of a run that has been read.
+func Page(w io.Writer, entry Entry) error {
+	page, err := view.NewPage(entry)
+	if err != nil {
+		return err
+	}
+	return page.Render(w)
+}

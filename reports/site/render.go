@@ -10,7 +10,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/reports"
-	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
 // maxRenderedHistory bounds the memory for the operations of a run whose page is made on request, in bytes.
@@ -24,7 +23,7 @@ func (s *Site) render(w http.ResponseWriter, r *http.Request, dir string) {
 		return
 	}
 	var content bytes.Buffer
-	if err := s.renderPage(&content, dir, view.Entry{Result: result}); err != nil {
+	if err := s.renderPage(&content, dir, reports.Entry{Result: result}); err != nil {
 		http.Error(w, "cannot show run "+reports.Clean(dir+": "+err.Error(), 500), http.StatusNotFound)
 		return
 	}
@@ -33,7 +32,7 @@ func (s *Site) render(w http.ResponseWriter, r *http.Request, dir string) {
 	_, _ = content.WriteTo(w) // The browser has gone.
 }
 
-func (s *Site) renderPage(content *bytes.Buffer, dir string, entry view.Entry) (err error) {
+func (s *Site) renderPage(content *bytes.Buffer, dir string, entry reports.Entry) (err error) {
 	if err := s.refuseLinks(dir); err != nil {
 		return err
 	}
@@ -41,11 +40,7 @@ func (s *Site) renderPage(content *bytes.Buffer, dir string, entry view.Entry) (
 	if entry.Run, err = options.ReadRun(filepath.Join(s.root.Name(), dir)); err != nil {
 		return err
 	}
-	page, err := view.NewPage(entry)
-	if err != nil {
-		return err
-	}
-	return page.Render(content)
+	return reports.Page(content, entry)
 }
 
 // refuseLinks returns an error if a run has a link or a special file that a page might read. Pages do not read through the root.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/world/equivalent"
 )
 
@@ -144,7 +144,7 @@ func (n *node) describe(ctx context.Context) (described description, err error) 
 		runtime.Goexit() // An error would reach the user's code, which might fail the test.
 		return nil
 	}
-	defer lifecycle.Progress(n.spec.Progress, "preparing the image of "+n.name)()
+	defer live.Step(n.spec.Progress, "preparing the image of "+n.name)()
 	if _, err := o.call(ctx, n.run.start, n.spec.Services.Apply(n.provisionalPlace(n.port()))); !errors.Is(err, errGoexit) || !complete {
 		return description{}, cmp.Or(err, errors.New("the function that starts the node returned no error, although its container was refused"))
 	}

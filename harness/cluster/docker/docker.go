@@ -90,6 +90,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
+	"github.com/rashomon-io/rashomon/harness/live"
 )
 
 // closeTimeout bounds how long Close tries to remove everything.
@@ -191,7 +192,7 @@ func (c *containers) build(ctx context.Context) error {
 	if !serves {
 		return errNoMain
 	}
-	defer lifecycle.Progress(c.spec.Progress, "creating containers")()
+	defer live.Step(c.spec.Progress, "creating containers")()
 	var err error
 	if c.engine, err = connect(ctx); err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/world/registry"
 )
 
@@ -84,7 +84,7 @@ func (e *engine) imageOf(ctx context.Context, container cluster.Container, progr
 	}
 	err := registry.CheckPull()
 	if err == nil {
-		defer lifecycle.Progress(progress, "pulling image "+mirrored)()
+		defer live.Step(progress, "pulling image "+mirrored)()
 		err = e.pull(ctx, mirrored)
 	}
 	if err != nil {

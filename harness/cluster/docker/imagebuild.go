@@ -22,7 +22,7 @@ import (
 	"github.com/moby/patternmatcher/ignorefile"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/live"
 )
 
 const (
@@ -58,7 +58,7 @@ func (c *containers) buildImages(ctx context.Context) error {
 		}
 		tag := buildTag(build)
 		if ids[tag] == "" {
-			done := lifecycle.Progress(c.spec.Progress, "building the image in "+build.Context)
+			done := live.Step(c.spec.Progress, "building the image in "+build.Context)
 			id, err := c.engine.build(ctx, tag, build)
 			done()
 			if err != nil {

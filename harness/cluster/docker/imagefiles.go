@@ -10,7 +10,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
@@ -46,7 +46,7 @@ func (e exporter) Resolve(ctx context.Context, wanted cluster.Container, builds 
 // Export uses a container that never starts. The engine exports it without mounting its volumes, so the
 // archive has the image's own files at their paths.
 func (e exporter) Export(ctx context.Context, id string, read func(io.Reader) error) (err error) {
-	defer lifecycle.Progress(e.progress, "copying the image's files")()
+	defer live.Step(e.progress, "copying the image's files")()
 	creating, cancel := uninterrupted(ctx)
 	defer cancel()
 	if err := e.sweep(creating); err != nil {

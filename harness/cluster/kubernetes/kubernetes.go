@@ -49,6 +49,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
+	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
@@ -177,7 +178,7 @@ func (c *pods) lay(addresses map[cluster.Node]netip.Addr) {
 func (c *pods) await(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	defer lifecycle.Progress(c.spec.Progress, "starting pods in namespace "+c.api.namespace)()
+	defer live.Step(c.spec.Progress, "starting pods in namespace "+c.api.namespace)()
 	for {
 		all, err := c.api.pods(limited, c.labels())
 		addresses, missing := map[cluster.Node]netip.Addr{}, "no pod has been created yet"

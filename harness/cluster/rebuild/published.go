@@ -9,7 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/usercache"
 )
@@ -41,7 +41,7 @@ func (p Published) Build(ctx context.Context, goos, goarch string, progress func
 	if usercache.Hold(path) == nil {
 		return path, nil
 	}
-	defer lifecycle.Progress(progress, fmt.Sprintf("building %s with the Go toolchain", p))()
+	defer live.Step(progress, fmt.Sprintf("building %s with the Go toolchain", p))()
 	unlock, err := gocommand.Lock(ctx, path+".lock")
 	if err == nil {
 		defer unlock()

@@ -23,7 +23,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/usercache"
 )
@@ -105,7 +105,7 @@ func (p Program) Build(ctx context.Context, kind Kind, progress func(string)) (s
 	if path := builds.paths[name]; path != "" {
 		return path, nil
 	}
-	defer lifecycle.Progress(progress, "building "+p.Path+" "+kind.Purpose+" with the Go toolchain")()
+	defer live.Step(progress, "building "+p.Path+" "+kind.Purpose+" with the Go toolchain")()
 	dir, err := Cache()
 	if err != nil {
 		return "", err

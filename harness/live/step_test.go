@@ -1,4 +1,4 @@
-package lifecycle
+package live
 
 import (
 	"slices"
@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-func TestProgress(t *testing.T) {
+func TestStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var told []string
-		done := Progress(func(step string) { told = append(told, step) }, "pulling")
+		done := Step(func(step string) { told = append(told, step) }, "pulling")
 		time.Sleep(16*time.Second - time.Millisecond) // of virtual time
 		done()
 		time.Sleep(time.Minute)
