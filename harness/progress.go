@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
-	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 )
 
 // A progressClock says by real time when a simulated trial should show its progress. It shares only a flag with

@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"

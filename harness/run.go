@@ -20,8 +20,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
-	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 )
 
 // A run takes one attempt at a trial through its phases. It creates the components and calls them in order. No

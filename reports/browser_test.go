@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/testtier/chromium"
 	"github.com/rashomon-io/rashomon/internal/testtier/speed"
-	"github.com/rashomon-io/rashomon/reports/internal/chromium"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/reports/internal/view"

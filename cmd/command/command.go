@@ -21,7 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
-	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"

@@ -11,8 +11,8 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )

@@ -13,7 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/load"
-	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/reports"
 )

@@ -17,8 +17,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/testtier/chromium"
 	"github.com/rashomon-io/rashomon/reports"
-	"github.com/rashomon-io/rashomon/reports/internal/chromium"
 )
 
 func TestMain(m *testing.M) { chromium.Main(m) }

@@ -90,7 +90,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
-	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 )
 
 // closeTimeout bounds how long Close tries to remove everything.

@@ -16,8 +16,8 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 func TestKillAndStartKeepAddressAndData(t *testing.T) {

@@ -22,7 +22,7 @@ import (
 	"github.com/moby/patternmatcher/ignorefile"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 )
 
 const (

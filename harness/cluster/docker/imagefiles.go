@@ -10,7 +10,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/live"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 

@@ -4,7 +4,7 @@ import (
 	"crypto/rand"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 // An old image goes, unless a cluster that is being built may have found it already.

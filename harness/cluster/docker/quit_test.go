@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 // Without faults, the agent has the fewest capabilities.

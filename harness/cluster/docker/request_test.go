@@ -22,8 +22,8 @@ import (
 	"github.com/testcontainers/testcontainers-go/wait"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 type tcRequest = testcontainers.GenericContainerRequest

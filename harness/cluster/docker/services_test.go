@@ -20,9 +20,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 func dirWith(t *testing.T, files map[string]string) string {

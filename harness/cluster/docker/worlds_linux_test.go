@@ -13,12 +13,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward/downtest"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 func init() { downtest.Main() }

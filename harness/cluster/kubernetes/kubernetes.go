@@ -49,8 +49,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/forward"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
-	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 var skewAtStart = currentSkew()

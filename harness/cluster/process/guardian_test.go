@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 // Whenever the harness is killed, nothing of it is left.

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 // The test binary is also the node that it tests, and the harness that is

@@ -18,10 +18,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/localport"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 // What cannot be injected is refused with a reason, not passed over.

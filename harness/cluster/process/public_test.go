@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 // publicProgram is a node whose peers call it at its further ports, for each of

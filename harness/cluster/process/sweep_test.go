@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 // What a harness leaves that was killed together with its guardian goes with the

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 )

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inputs"

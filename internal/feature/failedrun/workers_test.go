@@ -14,10 +14,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )

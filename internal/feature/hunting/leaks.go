@@ -9,8 +9,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/record/census"
 	"github.com/rashomon-io/rashomon/internal/record/family"
 	"github.com/rashomon-io/rashomon/internal/record/faulttext"

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"

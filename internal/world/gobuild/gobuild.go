@@ -24,8 +24,8 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/live"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
+	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/world/patch"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 // An address follows a server that stops and starts listening within one run of its node.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/reports/internal/chromium"
+	"github.com/rashomon-io/rashomon/internal/testtier/chromium"
 	"github.com/rashomon-io/rashomon/reports/internal/fixture"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/execution/findings"
-	"github.com/rashomon-io/rashomon/reports/internal/chromium"
+	"github.com/rashomon-io/rashomon/internal/testtier/chromium"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/rashomon-io/rashomon/reports/internal/chromium"
+	"github.com/rashomon-io/rashomon/internal/testtier/chromium"
 	"github.com/rashomon-io/rashomon/reports/internal/fixture"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )

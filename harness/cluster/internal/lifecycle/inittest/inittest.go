@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 // server prints its files, and then changes one and removes another.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/eventually"
+	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
 )
 
 const (
