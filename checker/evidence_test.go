@@ -11,7 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
 // An exercise tests one guarantee. Its operations end with the final phase, which begins at 90 s.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/locks"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
+	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
 
 func TestALeaseEnds(t *testing.T) {

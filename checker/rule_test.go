@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/requested"
+	"github.com/rashomon-io/rashomon/internal/fault/requested"
+	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
 
 // promisingRun returns the run of a correct store under three kills, which has recorded the default promises.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
-	"github.com/rashomon-io/rashomon/internal/record/requested"
+	"github.com/rashomon-io/rashomon/internal/analysis/cue"
+	"github.com/rashomon-io/rashomon/internal/fault/requested"
 )
 
 // An adaptable nemesis chooses faults that suit a trial. A custom nemesis that only embeds one is left as it is.

@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/driving"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/guarantee"
 	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
 )
 
 // driversStream is the user of the trial's random numbers that drivers are.

@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/project"
 	"github.com/rashomon-io/rashomon/internal/execution/exact"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
+	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
 
 // A manifestFile is the trial.json of one attempt.

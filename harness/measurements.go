@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
 // measurements are what one attempt at a trial has found out about its system. Where the plan has a value for the

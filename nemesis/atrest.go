@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // What disks forget while their nodes are down. It stays so: a node may rightly refuse to

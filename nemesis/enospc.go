@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // enospc has disks run full. A node may rightly end then.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 )
 
 // applyLimits adds the default faults if none was named, and leaves out the families that are ruled out. It returns an

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // loss drops packets. TCP hides it behind delays that double with each packet

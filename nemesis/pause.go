@@ -5,7 +5,7 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // pause stops the execution of nodes. They do not notice, but for a clock that

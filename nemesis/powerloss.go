@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // powerLoss ends nodes at once, as kill does, and their machines with them: only what was

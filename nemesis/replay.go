@@ -11,10 +11,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/cue"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/cases"
-	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/fault/cases"
+	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 )
 
 // A replay is a nemesis that has the faults of an earlier run.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
-	"github.com/rashomon-io/rashomon/internal/record/requested"
+	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
+	"github.com/rashomon-io/rashomon/internal/fault/requested"
 )
 
 // Requested returns the parts of the schedule. A trial calls it to record which families it was asked to inject.

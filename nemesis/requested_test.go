@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/record/requested"
+	"github.com/rashomon-io/rashomon/internal/fault/requested"
 )
 
 func TestRequested(t *testing.T) {

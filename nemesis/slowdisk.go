@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // slowDisk has syncs take their time, which no system may mind but for its speed.

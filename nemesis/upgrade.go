@@ -3,7 +3,7 @@ package nemesis
 import (
 	"context"
 
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // upgrade replaces the program of a node, on the data that it has. Between two faults the

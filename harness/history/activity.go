@@ -1,7 +1,7 @@
 package history
 
 import (
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // A Counter names something that is counted as evidence that faults reached the system.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
 // A Claim is what a target promises, in its own words and in ours.

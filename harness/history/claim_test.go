@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
 func TestParseGuarantee(t *testing.T) {

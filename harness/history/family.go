@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // A Family is what is known of a kind of fault by its name, for those who judge a run

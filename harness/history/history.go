@@ -56,7 +56,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 )
 
 // A Kind says what an operation does.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/project"
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/requested"
+	"github.com/rashomon-io/rashomon/internal/fault/requested"
+	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
 
 // A Manifest is trial.json: what was tried, and how to try it again. It is

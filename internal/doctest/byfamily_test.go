@@ -14,7 +14,7 @@ var faultFamilies = subject{
 	operand: regexp.MustCompile(`(?i)famil|\.Of\(\)`),
 	rowType: regexp.MustCompile(`^(Family|Row)$`),
 	aliases: regexp.MustCompile(`^harness/history\.Family[A-Z]`),
-	tables:  []string{"internal/record/family"},
+	tables:  []string{"internal/fault/family"},
 	exceptions: map[string]string{
 		"checker/internal/trial/requested.go:formerAll": "lists what all meant in old stored runs, which no new row may change",
 		"reports/internal/fixture":                      "is the made-up run of the reports' tests",

@@ -5,8 +5,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/analysis/cue"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 func TestAnOperationThatAnEpisodeInterruptsIsNotUnreachable(t *testing.T) {

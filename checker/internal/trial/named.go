@@ -10,8 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/requested"
+	"github.com/rashomon-io/rashomon/internal/fault/requested"
+	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
 
 // A NamedFault is a family or a word that the user has named, and whether it happened.

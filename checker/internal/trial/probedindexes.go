@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
+	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
 
 // checkIndexes looks for nodes that never had an applied index, although the probe has marked that of others. Such a node may

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/family"
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
-	"github.com/rashomon-io/rashomon/internal/record/requested"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
+	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
+	"github.com/rashomon-io/rashomon/internal/fault/requested"
 )
 
 // requestedFamilies returns the families that a run was asked to inject, by name.

@@ -4,7 +4,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
+	"github.com/rashomon-io/rashomon/internal/analysis/cue"
 )
 
 // unreadReplicas names the victims of an ordinary schedule whose data no client has read. The cues of episodes have no reason,

@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
 // OutlastBounds waits until the final reads can break the claim's bounds. The first updates must have been acknowledged

@@ -13,9 +13,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/cue"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
-	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
 )
 
 // These limit the operations of one cue.

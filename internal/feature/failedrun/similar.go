@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 )
 
 // completeRecord checks a stored record, and gives a new one its seed and the trial that found the run.

@@ -11,15 +11,15 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/cue"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/findings"
 	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
-	"github.com/rashomon-io/rashomon/internal/record/episode"
-	"github.com/rashomon-io/rashomon/internal/record/episode/cue"
+	"github.com/rashomon-io/rashomon/internal/fault/episode"
+	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/record/eventfile"
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
 )
 
 // An episodeTally counts the combinations of choices that have taken effect in a hunt's episodes.

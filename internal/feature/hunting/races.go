@@ -22,8 +22,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/execution/testlog"
-	"github.com/rashomon-io/rashomon/internal/record/family"
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
+	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/world/linked"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
 const (

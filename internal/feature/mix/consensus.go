@@ -3,7 +3,7 @@ package mix
 import (
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 )
 
 // These patterns look for bugs in elections, replication and changes of the members.

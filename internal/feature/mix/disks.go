@@ -1,7 +1,7 @@
 package mix
 
 import (
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 )
 
 // These patterns look for bugs in what nodes store.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/episode"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/episode"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // triesPerEpisode is among how many random candidates the next episode is chosen.

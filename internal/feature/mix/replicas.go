@@ -3,7 +3,7 @@ package mix
 import (
 	"slices"
 
-	"github.com/rashomon-io/rashomon/internal/record/guarantee"
+	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
 var (

@@ -4,7 +4,7 @@ package rowof
 
 import (
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // Family returns the row of a family. A custom family gets a default row, even if it has the name of a built-in one.

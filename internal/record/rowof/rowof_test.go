@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 func TestBuiltInFamiliesHaveTheirRows(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/defaults"
+	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/family"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // Survives returns the worst event that the data must survive.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/record/episode"
+	"github.com/rashomon-io/rashomon/internal/fault/episode"
 )
 
 // A Selection lists what a replay still injects. A nil list keeps everything of its kind.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/fault/cases"
 )
 
 // A splitRun records the operations of a store whose node n1 is cut off now and then.

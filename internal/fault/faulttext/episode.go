@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/episode"
+	"github.com/rashomon-io/rashomon/internal/fault/episode"
 )
 
 // EpisodeWord begins the word of an episode.

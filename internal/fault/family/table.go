@@ -2,7 +2,7 @@ package family
 
 import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/record/cases"
+	"github.com/rashomon-io/rashomon/internal/fault/cases"
 )
 
 // All are the built-in families, in the order of reports. Schedules and hunts draw in this order too, so a new one goes last.

@@ -3,7 +3,7 @@ package cases
 import (
 	"errors"
 
-	"github.com/rashomon-io/rashomon/internal/record/faulttext"
+	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 )
 
 // MaxCount is the largest Count of a [Timing].
