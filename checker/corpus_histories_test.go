@@ -19,7 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/corpus"
 	"github.com/rashomon-io/rashomon/checker/internal/simulate"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/internal/formats/jepsen"
 )
 
 // A specimen is a history of BenchmarkCorpus, in Porcupine's form and, if there is a

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/history/jepsen"
-	"github.com/rashomon-io/rashomon/harness/history/load"
+	"github.com/rashomon-io/rashomon/internal/formats/jepsen"
+	"github.com/rashomon-io/rashomon/internal/formats/load"
 )
 
 func (c Command) exportCommand() *cobra.Command {

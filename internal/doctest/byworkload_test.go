@@ -27,8 +27,8 @@ var workloadsAndModels = subject{
 	exceptions: map[string]string{
 		"workloads":                                         "has the implementations, and sets their fields from a workload file",
 		"checker/named.go:Named":                            "maps the names of other tools to the implementations of the models",
-		"harness/history/jepsen":                            "translates the format that Jepsen has for each model",
-		"harness/history/load/load.go:parse":                "knows which guarantee a workload of Jepsen is meant to test",
+		"internal/formats/jepsen":                           "translates the format that Jepsen has for each model",
+		"internal/formats/load/load.go:parse":               "knows which guarantee a workload of Jepsen is meant to test",
 		"checker/internal/keyvalues/snapshots.go":           "is the checker of two models, and keeps their anomalies apart",
 		"internal/feature/mix/deletes.go:hasOwnMix":         "reads the settings of one workload, which are in its fields",
 		"internal/feature/worker/examine.go":                "reads and changes such settings too",

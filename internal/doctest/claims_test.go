@@ -21,7 +21,7 @@ import (
 var mayReadClaims = []string{
 	"internal/verdict/policy/",
 
-	"harness/history/claim.go", "harness/history/survival.go", "harness/history/load/", "harness/spec/catalog.go", "harness/spec/replay.go",
+	"harness/history/claim.go", "harness/history/survival.go", "internal/formats/load/", "harness/spec/catalog.go", "harness/spec/replay.go",
 	"internal/record/claims/workloads.go", "internal/record/identity/identity.go", "internal/feature/catalog/exceptions.go",
 	"cmd/command/exceptions.go", "rashomontest/system.go", "targets/", "examples/", "benchmarks/",
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/history/jepsen"
-	"github.com/rashomon-io/rashomon/harness/history/load"
+	"github.com/rashomon-io/rashomon/internal/formats/jepsen"
+	"github.com/rashomon-io/rashomon/internal/formats/load"
 )
 
 func TestModelOfStoreDirectory(t *testing.T) {

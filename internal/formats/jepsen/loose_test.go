@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/internal/formats/jepsen"
 )
 
 func TestMarkers(t *testing.T) {

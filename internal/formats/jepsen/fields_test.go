@@ -8,7 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/internal/formats/jepsen"
 )
 
 // verdictOf imports and checks a history. It returns the verdict, the warnings and the notes, or the error.

@@ -20,8 +20,8 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/history/internal/plume"
-	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/internal/formats/jepsen"
+	"github.com/rashomon-io/rashomon/internal/formats/plume"
 )
 
 // A Format is a family of history files.

@@ -7,7 +7,7 @@ import (
 
 	"olympos.io/encoding/edn"
 
-	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/internal/formats/jepsen"
 )
 
 // What both read as an integer has the same value.

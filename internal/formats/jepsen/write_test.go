@@ -13,7 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/history/jepsen"
+	"github.com/rashomon-io/rashomon/internal/formats/jepsen"
 )
 
 // drawOperations draws a history of registers or sets, true or not.

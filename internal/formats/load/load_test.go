@@ -13,7 +13,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/history/load"
+	"github.com/rashomon-io/rashomon/internal/formats/load"
 )
 
 const header = `{"rashomon":"history","version":2}` + "\n"
