@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker/internal/script"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 )
 
 func TestUnknownConflictsNameTheirAnswer(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 )
 
 // corruptReads returns violations for a few corrupt reads, which models ignore because they carry no value. If the

@@ -7,9 +7,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // PromisesFor returns r.Promises if they account for the verdict. They do not if an earlier release stored the

@@ -2,7 +2,7 @@ package checker
 
 import (
 	"fmt"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 	"math/rand/v2"
 	"slices"
 	"strings"

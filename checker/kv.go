@@ -4,12 +4,12 @@ import (
 	"context"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/keyvalues"
 	"github.com/rashomon-io/rashomon/checker/internal/leases"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/modeltable"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )
 
 // KV is the model of key-value stores with range reads and conditional transactions (see package kv). An operation's

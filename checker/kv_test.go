@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/verdict/witnesstest"
+	"github.com/rashomon-io/rashomon/internal/witnesstest"
 )
 
 // kvScript reads lines of the form "PROCESS KIND INPUT OUTPUT", which run one after another, 10 ms apart. The output

@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // A kvSystem generates the history of a store with watches.

@@ -17,8 +17,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/transactions"
 	"github.com/rashomon-io/rashomon/checker/internal/versions"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/modeltable"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )
 
 // Register is the model of registers: read, write, compare-and-set, create-if-absent

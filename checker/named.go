@@ -16,9 +16,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sets"
 	"github.com/rashomon-io/rashomon/checker/internal/topics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/modeltable"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // Named returns the model for a history that was imported under one of jepsen.Models, with the

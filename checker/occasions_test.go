@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 )
 
 const someOperations = "p1 n1 write x 1 [1,2] ok; p1 n1 read x -> 1 [3,4] ok;"

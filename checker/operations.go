@@ -19,9 +19,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // CheckOperations judges a history by any model: both are Porcupine's, and are

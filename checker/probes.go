@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
 // checkSharedTerms adds the terms that several nodes logged as theirs, unless a probe or the replicated logs already show two leaders.

@@ -3,7 +3,7 @@ package checker
 import (
 	"encoding/json"
 
-	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 )
 
 // UnmarshalJSON reads a result.json of any version. The warnings of version 1 become Notes, and its caveats NotTested.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )
 
 // transactionDefects has, for each anomaly of transactions, a history that shows it and nothing else. Each is the

@@ -10,12 +10,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/modeltable"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // blame breaks an implicit promise for each violation that the run's claim does not admit.

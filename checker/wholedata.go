@@ -10,12 +10,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/calm"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/calm"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // This file checks the default [defaults.WholeData].

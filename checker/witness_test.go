@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/internal/verdict/witnesstest"
+	"github.com/rashomon-io/rashomon/internal/witnesstest"
 )
 
 // scattered returns n overlapping operations, each of its own process, that fill describes.

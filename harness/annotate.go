@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/coverage"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 	"github.com/rashomon-io/rashomon/internal/world/commands"
 )
 

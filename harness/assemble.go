@@ -11,9 +11,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
+	"github.com/rashomon-io/rashomon/internal/analysis/backoff"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
-	"github.com/rashomon-io/rashomon/internal/record/backoff"
-	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 

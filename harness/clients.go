@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 

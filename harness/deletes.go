@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 func (t *trialPlan) validateDeletes() error {

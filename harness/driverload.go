@@ -10,9 +10,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/driving"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // driversStream is the user of the trial's random numbers that drivers are.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/world/commands"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )
 
 // A Streamer is a Workload whose violations can be found during the trial, as

@@ -2,8 +2,8 @@ package harness
 
 import (
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
-	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 )
 
 // followingKeys makes a worker return to a register that keeps failing, in a trial that has too few clients for observers.

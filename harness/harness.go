@@ -205,7 +205,7 @@ type Target struct {
 	// "log/*.txt"; what a node writes to stdout and stderr is always read.
 	LogFiles []string
 	// ReplicatedLog is how to read the nodes' own copies of a replicated log, if the system
-	// has one; see package checker/replicas.
+	// has one; see package internal/analysis/replicas.
 	ReplicatedLog ReplicatedLog
 	// Probe reads a node's term, applied index and state hash, to check the replicas against each other.
 	Probe Probe

@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
-	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )

@@ -12,10 +12,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/leading"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
+	"github.com/rashomon-io/rashomon/internal/analysis/calm"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/calm"
 )
 
 // A faultPacer passes events to package pacing, which makes the decisions, and acts on them.

@@ -14,9 +14,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
-	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 )
 
 // Again returns the workload whose clients do what they did in the run, and nothing else:

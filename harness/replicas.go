@@ -5,7 +5,7 @@ import (
 )
 
 // A ReplicatedLog says how to read the nodes' own copies of a replicated log. They are read
-// when the clients have left, and checker/replicas holds them against Raft's properties.
+// when the clients have left, and internal/analysis/replicas holds them against Raft's properties.
 type ReplicatedLog struct {
 	// Files are what Read needs, as patterns of path.Match within Place.Data.
 	Files []string

@@ -17,14 +17,14 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // These apply if neither the trial nor its target has the setting.

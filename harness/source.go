@@ -7,7 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/driving"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 )
 
 // A source is the load by which a trial is paced: the clients, or else the drivers.

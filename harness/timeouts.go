@@ -11,9 +11,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/internal/analysis/failover"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
-	"github.com/rashomon-io/rashomon/internal/record/failover"
 )
 
 // Defaults are the trial settings that suit a target. They apply wherever the [Trial] or the

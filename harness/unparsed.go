@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
 )
 
 // maxUnparsed is the number of unparsable answers to one kind of operation that ends a trial

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
 )
 
 // The range of Trial.ValueSize, in bytes.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
 )
 
 func TestValueCodecRoundTrip(t *testing.T) {

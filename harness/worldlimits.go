@@ -7,7 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
-	"github.com/rashomon-io/rashomon/internal/record/simlimits"
+	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
 )
 
 // A limitedCluster cannot give its nodes all that a real machine would.

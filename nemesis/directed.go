@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 const (

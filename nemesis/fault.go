@@ -11,11 +11,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/cases"
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
-	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/world/portlinks"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // usualReplies is among how many replies the lost one is chosen by default. The first one on an idle connection would

@@ -7,9 +7,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
-	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // A turn is a part of a system with several roles. A family's faults go to its turns in rotation, so that even a few

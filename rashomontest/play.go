@@ -10,11 +10,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/internal/feature/scenario"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

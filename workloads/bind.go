@@ -8,8 +8,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
 )
 
 // An Invoke carries out one operation on a client of the type C, as harness.Invoke does.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 func TestHeartbeatKnowsTheKeysOfAnOperation(t *testing.T) {

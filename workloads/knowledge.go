@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 // registerKnowledge is the value that any client last saw under each active key. A compare-and-set that expects

@@ -10,9 +10,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // A KVClient serves the kv workload. It may also have any of these methods:

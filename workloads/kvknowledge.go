@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 )
 
 // kvKnowledge is what the clients of one trial have been told by any node. A request that relies on another

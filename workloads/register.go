@@ -11,10 +11,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // A RegisterClient serves integers under keys. It is all that a store needs to

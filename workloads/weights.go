@@ -14,8 +14,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // Weighed returns one of the built-in workloads with the weights that a file gives to its

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 )
 
 // All returns the workloads with their defaults, in the order of lists. They are

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/cause"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
 // storeBugs returns bugs of package classicbugs. Some of those need two faults, and naming either is right.

@@ -16,10 +16,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/logtimes"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/cause"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
-	"github.com/rashomon-io/rashomon/internal/record/logtimes"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/internal/verdict/witnesstest"
+	"github.com/rashomon-io/rashomon/internal/witnesstest"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	served "github.com/rashomon-io/rashomon/internal/record/service"
+	served "github.com/rashomon-io/rashomon/internal/analysis/service"
 )
 
 // An Outage is a time in which some requests were not served.

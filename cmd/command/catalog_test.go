@@ -41,7 +41,7 @@ func ServedRows(t *testing.T) [][]string {
 func TestCatalogDescribesWorkloadsAndAnomalies(t *testing.T) {
 	for _, workload := range workloads.All() {
 		if w := catalog.WorkloadOf(workload.Name()); w.Description == "" || w.Detects == "" {
-			t.Errorf("workload %s has no description in internal/record/workloadtable", w.Name)
+			t.Errorf("workload %s has no description in internal/analysis/workloadtable", w.Name)
 		}
 	}
 	var groups []string

@@ -8,9 +8,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // unsampled are the optional operations that an examination may leave out, with the reasons.

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/harness/shrink"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 )
 

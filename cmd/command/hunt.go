@@ -9,16 +9,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/reports"
 )

@@ -9,9 +9,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
 	"github.com/rashomon-io/rashomon/internal/formats/jepsen"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 )
 
 // initialWindow is how many operations suggestInitial looks at.

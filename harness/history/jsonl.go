@@ -108,10 +108,10 @@ func ReadEvents(r io.Reader) ([]Event, error) {
 	_, err := parseAll(newLines(r), func() func([]byte, *Event) error { return decodeEvent }, func(e *Event) error {
 		switch e.Type {
 		case PhaseBegins, Inject, Heal, Skip, Trouble, Stop, Crash, Logged, Unserved, Unlinked, Coverage, Unbegun, Members, Failover, Waited, Stall, Listens, Quorum, Liveness, Storm, Restart, AgedData, ReadRepair, Unrecognized:
-		case "step", "steps-end": // of a scenario; see internal/record/driverrun
-		case "led", "leaders-end", "rival-leaders", "shared-term": // see internal/record/leadership
+		case "step", "steps-end": // of a scenario; see internal/analysis/driverrun
+		case "led", "leaders-end", "rival-leaders", "shared-term": // see internal/analysis/leadership
 		case "episode": // see internal/analysis/cue
-		case "unconfirmed": // see internal/record/marks
+		case "unconfirmed": // see internal/analysis/marks
 		default:
 			return fmt.Errorf("unknown type %.40q (want phase, inject, heal, skip, error, stop, crash, log, unserved or members)", e.Type)
 		}

@@ -13,6 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
@@ -21,8 +23,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )

@@ -6,8 +6,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )
 
 // unknownEvents returns a note for each event in the target's known findings that no fault of the catalog causes.

@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
-	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/modeltable"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // workloadsAndModels may be compared only in their tables, and in the places that the exceptions name.
@@ -21,21 +21,21 @@ var workloadsAndModels = subject{
 	),
 	operand: regexp.MustCompile(`(?i)workload|model|\bname\b|\.Of\(\)`),
 	rowType: regexp.MustCompile(`^(Model|Workload)$`),
-	aliases: regexp.MustCompile(`^(checker\.(Lock|ReentrantLock|Bank|KV|Watch)|internal/record/driverrun\.(Workload|NoLoad))$`),
+	aliases: regexp.MustCompile(`^(checker\.(Lock|ReentrantLock|Bank|KV|Watch)|internal/analysis/driverrun\.(Workload|NoLoad))$`),
 	types:   regexp.MustCompile(`^workloads\.(Register|Set|Counter|Queue|Lock|Bank|IDs|Log|AtomicCommit|Transactions|KV|Watch|Lease)$`),
-	tables:  []string{"internal/record/modeltable", "internal/record/workloadtable"},
+	tables:  []string{"internal/analysis/modeltable", "internal/analysis/workloadtable"},
 	exceptions: map[string]string{
-		"workloads":                                         "has the implementations, and sets their fields from a workload file",
-		"checker/named.go:Named":                            "maps the names of other tools to the implementations of the models",
-		"internal/formats/jepsen":                           "translates the format that Jepsen has for each model",
-		"internal/formats/load/load.go:parse":               "knows which guarantee a workload of Jepsen is meant to test",
-		"checker/internal/keyvalues/snapshots.go":           "is the checker of two models, and keeps their anomalies apart",
-		"internal/feature/mix/deletes.go:hasOwnMix":         "reads the settings of one workload, which are in its fields",
-		"internal/feature/worker/examine.go":                "reads and changes such settings too",
-		"internal/feature/worker/worker.go:ChecksPacked":    "must exclude a user's type that embeds the workload, and so shares its row",
-		"internal/record/driverrun/driverrun.go:IsUnloaded": "defines the name that the table uses",
-		"targets/etcd/client.go:UsePayloads":                "says what one client supports",
-		"targets/lww/lww.go:claim":                          "says what one system claims for each workload",
+		"workloads":                                           "has the implementations, and sets their fields from a workload file",
+		"checker/named.go:Named":                              "maps the names of other tools to the implementations of the models",
+		"internal/formats/jepsen":                             "translates the format that Jepsen has for each model",
+		"internal/formats/load/load.go:parse":                 "knows which guarantee a workload of Jepsen is meant to test",
+		"checker/internal/keyvalues/snapshots.go":             "is the checker of two models, and keeps their anomalies apart",
+		"internal/feature/mix/deletes.go:hasOwnMix":           "reads the settings of one workload, which are in its fields",
+		"internal/feature/worker/examine.go":                  "reads and changes such settings too",
+		"internal/feature/worker/worker.go:ChecksPacked":      "must exclude a user's type that embeds the workload, and so shares its row",
+		"internal/analysis/driverrun/driverrun.go:IsUnloaded": "defines the name that the table uses",
+		"targets/etcd/client.go:UsePayloads":                  "says what one client supports",
+		"targets/lww/lww.go:claim":                            "says what one system claims for each workload",
 	},
 }
 

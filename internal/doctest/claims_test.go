@@ -19,10 +19,10 @@ import (
 
 // mayReadClaims are the files and directories that compile, build or display a claim.
 var mayReadClaims = []string{
-	"internal/verdict/policy/",
+	"internal/analysis/policy/",
 
 	"harness/history/claim.go", "harness/history/survival.go", "internal/formats/load/", "harness/spec/catalog.go", "harness/spec/replay.go",
-	"internal/record/claims/workloads.go", "internal/record/identity/identity.go", "internal/feature/catalog/exceptions.go",
+	"internal/analysis/claims/workloads.go", "internal/analysis/identity/identity.go", "internal/feature/catalog/exceptions.go",
 	"cmd/command/exceptions.go", "rashomontest/system.go", "targets/", "examples/", "benchmarks/",
 
 	"reports/internal/view/", "reports/internal/comparison/tables.go", "reports/internal/fixture/",

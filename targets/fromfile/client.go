@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 )
 
 // A request is a line that a client's program reads.

@@ -10,8 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
+	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

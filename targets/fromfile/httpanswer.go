@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 )
 
 // Most answer templates are written for successful replies. Applied to an error, "ok {{.Reply.value}}" would say that

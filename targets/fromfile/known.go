@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 )
 
 // validateKnown returns an error for the first invalid known finding.

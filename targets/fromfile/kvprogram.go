@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 )
 
 // requestFields are the optional fields of those workloads' inputs. A program gets only those that its file lists,

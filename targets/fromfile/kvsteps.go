@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 )
 
 // kvDefault adapts a protocol's default answer to a step of the kv, watch or lease workload.

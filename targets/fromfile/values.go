@@ -13,10 +13,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/capability"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // payloadWorkloads are the workloads whose values a system only stores and returns.

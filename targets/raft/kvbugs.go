@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 )
 
 // The bugs that the kv, watch and lease workloads expose. "rashomon list raft" says which faults they need.

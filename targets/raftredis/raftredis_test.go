@@ -20,11 +20,11 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/storage"
 	"pgregory.net/rapid"
 
-	"github.com/rashomon-io/rashomon/checker/replicas"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/env"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
+	"github.com/rashomon-io/rashomon/internal/analysis/replicas"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
 	"github.com/rashomon-io/rashomon/targets/redis"

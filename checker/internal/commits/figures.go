@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 )
 
 // slots bounds the parts into which figures over time divide a run.

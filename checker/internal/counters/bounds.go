@@ -7,7 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )
 
 // CheckBounds checks the guarantee history.CounterBounds: a read counts every increment that was acknowledged

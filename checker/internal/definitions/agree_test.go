@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/verdict/witnesstest"
+	"github.com/rashomon-io/rashomon/internal/witnesstest"
 )
 
 // forSeeds calls compare with each seed, until a few have shown a disagreement. The definitions are slow, so it

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 )
 
 // seconds is how long the histories of this file are.

@@ -29,11 +29,11 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )
 
 // A Report is what Decide has found.

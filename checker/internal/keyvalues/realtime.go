@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 )
 
 // A position is a place in the order of revisions: an update comes before the reads at its revision.

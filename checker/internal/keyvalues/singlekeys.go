@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/registers"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // witnessTime limits the shrinking of a search's witness.

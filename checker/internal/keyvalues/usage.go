@@ -2,10 +2,10 @@ package keyvalues
 
 import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
 )
 
 // usage sums up what a trial has exercised.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/record/census"
+	"github.com/rashomon-io/rashomon/internal/analysis/census"
 )
 
 func TestLeakIn(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/account"
 )
 
 // MayArrive reports whether a longer wait could have changed the final reads of a key. It could not if they lack only

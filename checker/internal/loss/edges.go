@@ -8,7 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 )
 
 // An Edge is a time at which a fault was being injected or healed, or at which nodes crashed or were all restarted.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
 )
 
 // An Ending says what the final reads of one key lack, by the same rule as Compare. Models use it to distinguish lost

@@ -8,9 +8,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/account"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
 // LastWriter is what a run shows of the guarantee "last writer wins".

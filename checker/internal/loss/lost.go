@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/account"
 )
 
 // A total counts the operations in several gaps. A transaction counts once, however many objects it updated.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/account"
 )
 
 // Severe describes a loss that no failover explains: one without a fault, or of nearly all the data that was

@@ -3,8 +3,8 @@ package model
 import (
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 )
 
 // Losses is a set of lost updates. An operation counts once, however many objects it updated and however many proofs

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 )
 
 // BeforeFaults returns the run up to its first fault, and whether it has one.

@@ -4,7 +4,7 @@ package script
 
 import (
 	"fmt"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 	"os"
 	"slices"
 	"strconv"

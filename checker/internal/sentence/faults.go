@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/analysis/cue"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
 // recently is for how long a fault is still told that was over before: connections

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 // withoutOldFaults leaves out the first events, if their faults were over before the given time, and a later fault was too. A

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 )
 
 // A cut is a period in which a partition certainly blocked some links.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )
 
 func TestRefutes(t *testing.T) {

@@ -55,11 +55,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )
 
 const errOpen = court.Reason("the search could neither find nor rule out a valid order of the writes in time; raise --check-time, or use the list-append workload, whose reads reveal that order")

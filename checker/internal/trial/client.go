@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
-	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
-	"github.com/rashomon-io/rashomon/internal/record/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
+	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 )
 
 // alike groups crashes by their node, and then by their signature.

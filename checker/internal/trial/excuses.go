@@ -7,11 +7,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // excused reports whether a fault explains a crash or a forbidden log line.

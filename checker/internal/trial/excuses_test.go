@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // runWithFault returns a run of three nodes in which n1 has a fault from 10 s to 20 s, with further events.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 )
 
 // leaderOnlyAdvice returns a sentence that suggests declaring that only the leader serves, if just one

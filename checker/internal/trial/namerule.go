@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 )
 
 const (

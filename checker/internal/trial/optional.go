@@ -5,10 +5,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // An OptionalOperation is one that the user has given the client, and what became of it in a trial.

@@ -9,15 +9,15 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
+	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
-	"github.com/rashomon-io/rashomon/internal/record/rowof"
-	"github.com/rashomon-io/rashomon/internal/record/topology"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // CheckSharedTerms checks the terms that several nodes have logged as theirs, or have claimed in their answers to the leader

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 )
 
 func TestSharedTerms(t *testing.T) {

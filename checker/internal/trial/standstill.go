@@ -6,10 +6,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/calm"
+	"github.com/rashomon-io/rashomon/internal/analysis/failover"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/calm"
-	"github.com/rashomon-io/rashomon/internal/record/failover"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // noFailover returns a violation for the first time that the majority did not serve while a minority was away. If the

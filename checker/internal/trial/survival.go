@@ -8,13 +8,13 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
-	"github.com/rashomon-io/rashomon/internal/record/rowof"
-	"github.com/rashomon-io/rashomon/internal/record/topology"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // A crash is a kill or a power loss, by the nemesis or at the end of a trial.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/account"
 )
 
 // uncovered counts the acknowledged updates that nothing looked for after the

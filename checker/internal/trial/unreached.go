@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // Unreached checks the families that could not reach the system. It returns why the first such

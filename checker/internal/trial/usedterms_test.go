@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
 )
 
 func TestAUsedTermSurvivesARestart(t *testing.T) {

@@ -9,11 +9,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // Fewer operations than enough, or a smaller share of them than enoughShare,

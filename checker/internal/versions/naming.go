@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )
 
 // seen returns the value that a step certainly observed.

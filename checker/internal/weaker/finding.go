@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 )
 
 // A Finding is what a run showed of one guarantee. The zero value is not checked. Checks add to it in any order, and

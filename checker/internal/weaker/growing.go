@@ -8,9 +8,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/account"
 )
 
 // A breach is a few updates and reads of one object that contradict a guarantee.

@@ -6,10 +6,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
+	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/account"
-	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 )
 
 // keyRegisters has the keys of a key-value store as registers.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // testedBySteps revises the finding of a guarantee that a scenario has not broken. The few requests by which Rashomon sees whether

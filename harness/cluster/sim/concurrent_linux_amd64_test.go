@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/record/simlimits"
+	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 

@@ -17,9 +17,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
 	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/sparse"
-	"github.com/rashomon-io/rashomon/internal/record/phrases"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 

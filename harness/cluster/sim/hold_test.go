@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/testdata/forwarder/tally"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 	"github.com/rashomon-io/rashomon/nemesis"

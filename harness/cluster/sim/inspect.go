@@ -8,8 +8,8 @@ import (
 	_ "unsafe" // for linkname
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/analysis/census"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
-	"github.com/rashomon-io/rashomon/internal/record/census"
 )
 
 // setBranch makes the runtime mix a salt into its random numbers from a virtual time on. It is nil without the patched runtime.

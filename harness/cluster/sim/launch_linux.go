@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )

@@ -6,8 +6,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
+	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 )
 
 // The defaults of Program.SimulatedMemory and Program.SimulatedDisk.

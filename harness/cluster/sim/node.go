@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
-	"github.com/rashomon-io/rashomon/internal/record/logtimes"
+	"github.com/rashomon-io/rashomon/internal/analysis/logtimes"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )

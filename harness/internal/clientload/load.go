@@ -17,10 +17,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/analysis/backoff"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
-	"github.com/rashomon-io/rashomon/internal/record/backoff"
-	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // stopBudget is how long client calls may take to return after their client is closed.

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
 )
 
 // ErrPrecondition is harness.ErrPrecondition.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 )
 
 // minRefusals is the number of refusals in a row from which a node counts as a replica. Fewer may be conflicts.

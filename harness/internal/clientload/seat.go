@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // Watch waits for the given time between two rounds of reads. Meanwhile it repeats and records each of the reads until

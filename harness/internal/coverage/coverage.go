@@ -14,9 +14,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
+	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 	"github.com/rashomon-io/rashomon/internal/base/paths"
-	"github.com/rashomon-io/rashomon/internal/record/phrases"
-	"github.com/rashomon-io/rashomon/internal/record/rowof"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 

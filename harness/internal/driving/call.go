@@ -13,9 +13,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // killGrace is how long a driver may take to return after its context has ended.

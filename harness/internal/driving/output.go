@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/internal/assertions"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 const (

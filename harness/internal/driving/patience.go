@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 )
 
 // unexplainedStart is how long a first load is repeated in real time if nothing suggests that the system is still starting.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
 )
 
 func TestOnlyRivalsInOneTermShareIt(t *testing.T) {

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
+	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
-	"github.com/rashomon-io/rashomon/internal/record/account"
-	"github.com/rashomon-io/rashomon/internal/record/kvop"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
-	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // PerNode is the greatest number of observers at one node. Two of them read and two update, so that each pair keeps its

@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/harness/internal/settle"
 	"github.com/rashomon-io/rashomon/harness/internal/supervise"
+	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/record/topology"
 	"github.com/rashomon-io/rashomon/internal/world/aging"
 )
 

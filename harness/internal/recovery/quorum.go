@@ -15,9 +15,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
-	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // quorumHold is how long the remaining faults act on a healed quorum before its answers count. A

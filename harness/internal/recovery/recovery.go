@@ -18,12 +18,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/listening"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
-	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // A Waiter follows the recovery of one trial's cluster.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
 )
 
 // A Result describes one round of final reads.

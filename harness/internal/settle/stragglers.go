@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
 )
 
 // A Straggler is a final read that lacked an update.

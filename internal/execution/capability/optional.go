@@ -6,8 +6,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // MaxDeletes is the limit of harness.Trial.Deletes. More deletes than writes would find nothing to delete.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
+	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
-	"github.com/rashomon-io/rashomon/internal/record/rowof"
 )
 
 // This file has the rules by which a fault fits a wrong answer.

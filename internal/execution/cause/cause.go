@@ -13,14 +13,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
+	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
+	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
-	"github.com/rashomon-io/rashomon/internal/record/simlimits"
-	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // A Statement is what reports say about a violation and its cause. Its texts come from the run, and are not escaped.

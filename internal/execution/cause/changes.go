@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
 // A change is something that has happened to a node.

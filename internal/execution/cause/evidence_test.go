@@ -12,10 +12,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
+	"github.com/rashomon-io/rashomon/internal/analysis/logtimes"
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
-	"github.com/rashomon-io/rashomon/internal/record/logtimes"
 )
 
 func write(node string, at int, value int64) history.Operation {

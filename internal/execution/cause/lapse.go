@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // leastFailures is the number of failed requests in a row that make a lapse. Fewer may fail on old connections.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/phrases"
 )
 
 // Loss returns a clause about one change that the fault has discarded, or "" if there was none. If the caller is not empty,

@@ -8,8 +8,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
 // File is the name of the Record in a run directory.

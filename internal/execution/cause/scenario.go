@@ -3,8 +3,8 @@ package cause
 import (
 	"slices"
 
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // stepRows names the steps of a scenario that have injected the faults before the violation. It lists the last ones if there

@@ -14,8 +14,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
-	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 )
 
 // Manifest returns the manifest of a run. It returns false unless the run's seed has determined it, and its events

@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 )
 
 // scripted returns a runner whose runs fail if fails says so, and the number of runs that it has kept.

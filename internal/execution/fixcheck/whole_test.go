@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 )
 
 func TestAFixKeepsThePromisesOfTheOriginalRun(t *testing.T) {

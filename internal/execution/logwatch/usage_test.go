@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/record/identity"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 )
 
 func TestCrashIsNamedByItsErrorAndNotByTheUsage(t *testing.T) {

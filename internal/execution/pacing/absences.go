@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 )
 
 const (

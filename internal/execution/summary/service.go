@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/statistics"
-	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 )
 
 // addService adds a row with the longest outage and the greatest lag.

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/logtimes"
+	"github.com/rashomon-io/rashomon/internal/analysis/logtimes"
 	"github.com/rashomon-io/rashomon/internal/world/logs"
 )
 

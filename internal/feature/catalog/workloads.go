@@ -1,6 +1,6 @@
 package catalog
 
-import "github.com/rashomon-io/rashomon/internal/record/workloadtable"
+import "github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 
 // A Workload describes what clients do and what the check of their history can find.
 type Workload struct {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
-	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // A System is what a front end says about a system.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/record/leadership"
+	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 )
 
 // In a storeAndServers, n1 has the role db, and n2 and n3 the role api.

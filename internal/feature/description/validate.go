@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
-	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // ErrNoProgram is the error of nodes for which neither their role nor the system names a program. Each front end has its own

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/cause"
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/cue"
+	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -19,7 +20,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
-	"github.com/rashomon-io/rashomon/internal/record/eventfile"
 )
 
 // An episodeTally counts the combinations of choices that have taken effect in a hunt's episodes.

@@ -10,10 +10,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/analysis/census"
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
-	"github.com/rashomon-io/rashomon/internal/record/census"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 

@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/record/simlimits"
 	"github.com/rashomon-io/rashomon/internal/world/patch"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 )
 
 func TestUntestedStandsUnlessASeedMakesUpForIt(t *testing.T) {

@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/promises"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // addPromises stores the totals, and describes those of the known findings.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 )
 
 func TestHuntAddsUpEvidence(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 const (

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -22,7 +23,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // defaultRepeatEvery is the default of Options.RepeatEvery.

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/promises"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // A workloadTally adds up the evidence of each workload by itself. A trial of registers shows nothing about sets.

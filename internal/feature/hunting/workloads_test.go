@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 )
 
 func TestEvidenceCountsForItsOwnWorkload(t *testing.T) {

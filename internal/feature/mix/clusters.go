@@ -7,9 +7,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // clusterSizes begins with the smallest replicated cluster.

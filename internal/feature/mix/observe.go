@@ -13,12 +13,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/execution/triggers"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
-	"github.com/rashomon-io/rashomon/internal/record/eventfile"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 

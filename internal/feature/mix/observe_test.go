@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/logtimes"
+	"github.com/rashomon-io/rashomon/internal/analysis/logtimes"
 )
 
 // runWithKill returns a run directory in which n1 logs a line in each of two seconds, and is killed at the given time.

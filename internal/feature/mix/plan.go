@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 // A plan is a drawn trial. Its Nemesis is printed from its faults, unless that is fixed.

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/requested"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
 )
 
 // drawsFaults reports whether seeds choose their faults, or at least when those come.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/identity"
 )
 
 // deckSize is the number of choices in a dimension among which each option occurs at least once.

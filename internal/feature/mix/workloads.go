@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
-	"github.com/rashomon-io/rashomon/internal/verdict/policy"
 )
 
 // workloadNames are the names of the built-in workloads, best first.

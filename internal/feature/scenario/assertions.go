@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 )
 
 // This file has the methods of testing.TB that apply to the scenario instead of the test.

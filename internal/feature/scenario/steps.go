@@ -12,12 +12,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/workloadtable"
 )
 
 const (

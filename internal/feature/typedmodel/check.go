@@ -14,10 +14,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
 )
 
 // recorded is the state of one check. It translates a checker.Call or Answer to the model's own types.

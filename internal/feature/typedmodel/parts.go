@@ -13,8 +13,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
 )
 
 // Package checker passes a checker.Call to the model. Here its Input is a list of indices, in this order. Pieces that

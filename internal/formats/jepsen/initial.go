@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 // initially returns what registers hold at first; absent means nothing. Where

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/record/census"
+	"github.com/rashomon-io/rashomon/internal/analysis/census"
 )
 
 func TestDescriptorsAreReadBack(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/world/portlinks"
 )
 

@@ -8,8 +8,8 @@ import (
 	"errors"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // Fault is what a world must support for its clusters to be a [Breaker].

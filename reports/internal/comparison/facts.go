@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/cases"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )

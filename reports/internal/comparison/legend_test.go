@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/checker/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 )
 
 func TestLossLegendExplainsTheFullestCell(t *testing.T) {

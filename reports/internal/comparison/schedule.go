@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/cases"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 

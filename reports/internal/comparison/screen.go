@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/service"
 	"github.com/rashomon-io/rashomon/reports/internal/measure"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )

@@ -8,10 +8,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
+	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/record/account"
-	"github.com/rashomon-io/rashomon/internal/record/modeltable"
-	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // data relates a run's reads to its updates. It is empty for models whose operations have an unknown meaning.

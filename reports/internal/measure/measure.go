@@ -10,10 +10,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/failover"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/fault/cases"
-	"github.com/rashomon-io/rashomon/internal/record/failover"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
-	"github.com/rashomon-io/rashomon/internal/record/service"
 )
 
 // A Span is a part of a run.

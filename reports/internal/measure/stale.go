@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/account"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
 )
 
 // A StaleCurve counts pairs of an acknowledged update and a later read of the same object, by the time between the two.

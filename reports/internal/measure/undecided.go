@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/account"
+	"github.com/rashomon-io/rashomon/internal/analysis/failover"
+	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
+	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/cases"
-	"github.com/rashomon-io/rashomon/internal/record/account"
-	"github.com/rashomon-io/rashomon/internal/record/failover"
-	"github.com/rashomon-io/rashomon/internal/record/opclass"
-	"github.com/rashomon-io/rashomon/internal/record/service"
-	"github.com/rashomon-io/rashomon/internal/record/topology"
 )
 
 // The reasons for which a case is undecided. They have no times or nodes, so that those of several faults are equal.

@@ -1,8 +1,8 @@
 package view
 
 import (
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 )
 
 // maxCoverage bounds the rows of the coverage table: more than all built-in families.

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
-	"github.com/rashomon-io/rashomon/internal/record/driverrun"
-	"github.com/rashomon-io/rashomon/internal/record/incident"
 )
 
 // A Fault is a stretch of the run with one fault in force.

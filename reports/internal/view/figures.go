@@ -11,13 +11,13 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/counts"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
-	"github.com/rashomon-io/rashomon/internal/record/modeltable"
 )
 
 // A figure is one line of every summary, in text and in HTML.

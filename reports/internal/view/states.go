@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
-	"github.com/rashomon-io/rashomon/internal/record/marks"
 )
 
 // maxStates bounds the states of nodes that are drawn.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/service"
+	"github.com/rashomon-io/rashomon/internal/analysis/service"
 )
 
 func TestOnlyLongWaitsAreCompressed(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/record/phrases"
+	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
 )
 
 // shapeWords replace the shapes whose names only the reference explains. The names of the victims follow them.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/record/corrupt"
+	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
 )
 
 func TestClientReportsCorruptReplies(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/checker/replicas"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/replicas"
 )
 
 // Logs reads the nodes' own logs, as a trial does in the end, and fails the test if they are

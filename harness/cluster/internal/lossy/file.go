@@ -4,7 +4,7 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/rashomon-io/rashomon/internal/record/phrases"
+	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
 )
 
 // A File is a regular file that is open or not synced. Reads go to its Backing, after

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/internal/record/phrases"
+	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
 )
 
 // A Change is the creation, removal or renaming of a name.

@@ -3,8 +3,8 @@ package lossy
 import (
 	"slices"
 
+	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/record/phrases"
 )
 
 // This file describes what a power loss has discarded.

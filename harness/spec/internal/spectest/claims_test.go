@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/record/claims"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

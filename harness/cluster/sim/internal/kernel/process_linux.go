@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
-	"github.com/rashomon-io/rashomon/internal/record/simlimits"
+	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
 )
 
 // A Config describes a process. The clients need only Stack and Escaped.

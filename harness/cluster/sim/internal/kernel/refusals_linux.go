@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
-	"github.com/rashomon-io/rashomon/internal/record/simlimits"
+	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
 )
 
 // noteRefusal records a call that has failed, if it might have succeeded on a real machine.

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/internal/record/census"
+	"github.com/rashomon-io/rashomon/internal/analysis/census"
 	"github.com/rashomon-io/rashomon/internal/world/inspect"
 )
 
