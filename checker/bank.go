@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/banks"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
-	"github.com/rashomon-io/rashomon/checker/internal/weaker"
+	"github.com/rashomon-io/rashomon/checker/internal/guarantees/weaker"
+	"github.com/rashomon-io/rashomon/checker/internal/models/banks"
+	"github.com/rashomon-io/rashomon/checker/internal/models/model"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
-	"github.com/rashomon-io/rashomon/checker/internal/registers"
+	"github.com/rashomon-io/rashomon/checker/internal/models/registers"
+	"github.com/rashomon-io/rashomon/checker/internal/models/zones"
 	"github.com/rashomon-io/rashomon/checker/internal/simulate"
-	"github.com/rashomon-io/rashomon/checker/internal/zones"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 

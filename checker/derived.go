@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/guarantees"
-	"github.com/rashomon-io/rashomon/checker/internal/weaker"
+	"github.com/rashomon-io/rashomon/checker/internal/guarantees/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/internal/locks"
+	"github.com/rashomon-io/rashomon/checker/internal/models/locks"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/weaker"
+	"github.com/rashomon-io/rashomon/checker/internal/guarantees/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/guarantees"
+	"github.com/rashomon-io/rashomon/checker/internal/guarantees/weaker"
+	"github.com/rashomon-io/rashomon/checker/internal/models/versions"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
-	"github.com/rashomon-io/rashomon/checker/internal/versions"
-	"github.com/rashomon-io/rashomon/checker/internal/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"

@@ -8,8 +8,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
-	"github.com/rashomon-io/rashomon/checker/internal/periods"
-	"github.com/rashomon-io/rashomon/checker/internal/weaker"
+	"github.com/rashomon-io/rashomon/checker/internal/guarantees/periods"
+	"github.com/rashomon-io/rashomon/checker/internal/guarantees/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/keyvalues"
-	"github.com/rashomon-io/rashomon/checker/internal/leases"
+	"github.com/rashomon-io/rashomon/checker/internal/models/keyvalues"
+	"github.com/rashomon-io/rashomon/checker/internal/models/leases"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/checker/internal/weaker"
+	"github.com/rashomon-io/rashomon/checker/internal/guarantees/weaker"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
-	"github.com/rashomon-io/rashomon/checker/internal/queues"
+	"github.com/rashomon-io/rashomon/checker/internal/models/model"
+	"github.com/rashomon-io/rashomon/checker/internal/models/queues"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
+	"github.com/rashomon-io/rashomon/checker/internal/models/stream"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
-	"github.com/rashomon-io/rashomon/checker/internal/stream"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
@@ -19,7 +19,7 @@ const StreamLimit = 100_000
 // A Stream looks for violations by registers while a history is being made. It
 // knows of a violation with the very completion that proves it, never raises a
 // false alarm, and remembers no more than what may still be observed: it is the
-// theory of zones in the order of time (see checker/internal/stream).
+// theory of zones in the order of time (see checker/internal/models/stream).
 //
 // It is told of the events through Invoke and Complete, in the order of their
 // times and, of one moment, invocations first. It needs registers whose values

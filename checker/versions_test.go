@@ -11,9 +11,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
-	"github.com/rashomon-io/rashomon/checker/internal/model"
+	"github.com/rashomon-io/rashomon/checker/internal/models/model"
+	"github.com/rashomon-io/rashomon/checker/internal/models/versions"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
-	"github.com/rashomon-io/rashomon/checker/internal/versions"
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 

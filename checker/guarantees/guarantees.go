@@ -10,7 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
-	"github.com/rashomon-io/rashomon/checker/internal/weaker"
+	"github.com/rashomon-io/rashomon/checker/internal/guarantees/weaker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"

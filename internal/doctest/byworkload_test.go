@@ -29,7 +29,7 @@ var workloadsAndModels = subject{
 		"checker/named.go:Named":                              "maps the names of other tools to the implementations of the models",
 		"internal/formats/jepsen":                             "translates the format that Jepsen has for each model",
 		"internal/formats/load/load.go:parse":                 "knows which guarantee a workload of Jepsen is meant to test",
-		"checker/internal/keyvalues/snapshots.go":             "is the checker of two models, and keeps their anomalies apart",
+		"checker/internal/models/keyvalues/snapshots.go":      "is the checker of two models, and keeps their anomalies apart",
 		"internal/feature/mix/deletes.go:hasOwnMix":           "reads the settings of one workload, which are in its fields",
 		"internal/feature/worker/examine.go":                  "reads and changes such settings too",
 		"internal/feature/worker/worker.go:ChecksPacked":      "must exclude a user's type that embeds the workload, and so shares its row",

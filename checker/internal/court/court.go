@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/internal/search"
+	"github.com/rashomon-io/rashomon/checker/internal/models/search"
 )
 
 // A Reason is an error that is told as it is: why something cannot be decided, and

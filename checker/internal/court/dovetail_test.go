@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	registers "github.com/rashomon-io/rashomon/checker/internal/register"
-	"github.com/rashomon-io/rashomon/checker/internal/search"
+	registers "github.com/rashomon-io/rashomon/checker/internal/models/register"
+	"github.com/rashomon-io/rashomon/checker/internal/models/search"
 )
 
 // endless is a search for the order of operations of which each is different for

@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/leaks"
-	"github.com/rashomon-io/rashomon/checker/internal/locks"
+	"github.com/rashomon-io/rashomon/checker/internal/models/locks"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
+	"github.com/rashomon-io/rashomon/checker/internal/trial/leaks"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
