@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/world/commands"
+	"github.com/rashomon-io/rashomon/internal/node/commands"
 )
 
 // An annotator adds what the world knows to the events of faults.

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/backoff"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/execution/pacing"
-	"github.com/rashomon-io/rashomon/internal/world/aging"
+	"github.com/rashomon-io/rashomon/internal/node/aging"
 )
 
 // assemble creates the components that need the recorder, and gives each what it needs of the trial.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/world/inputs"
+	"github.com/rashomon-io/rashomon/internal/node/inputs"
 )
 
 // An attempt is the outcome of running a plan on one cluster.

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
 )
 
 // A kind of operation that has never been answered stops the trial once it has crashed the client

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/portlinks"
+	"github.com/rashomon-io/rashomon/internal/node/portlinks"
 )
 
 // changeable returns why no node can join or leave, or nil.

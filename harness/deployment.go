@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/internal/supervise"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 // A deployment is one cluster of a plan, with the components that last as long as it does.

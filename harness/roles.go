@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/portlinks"
+	"github.com/rashomon-io/rashomon/internal/node/portlinks"
 )
 
 // A Role is what some nodes of a system are and others are not, such as a router.

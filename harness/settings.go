@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/world/aging"
+	"github.com/rashomon-io/rashomon/internal/node/aging"
 )
 
 // A Setting is a tuning parameter of a system, such as a batch size, a snapshot threshold or a

@@ -16,9 +16,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/rundir"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/world/calendar"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
+	"github.com/rashomon-io/rashomon/internal/node/calendar"
+	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
 )
 
 // A site is where the cluster of a plan runs: in the time and the file system of its world.

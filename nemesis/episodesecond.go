@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
-	"github.com/rashomon-io/rashomon/internal/world/portlinks"
+	"github.com/rashomon-io/rashomon/internal/node/portlinks"
 )
 
 // injectSecond injects the episode's second fault, and returns its number.

@@ -16,8 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/fault/cases"
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
-	"github.com/rashomon-io/rashomon/internal/world/portlinks"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
+	"github.com/rashomon-io/rashomon/internal/node/portlinks"
+	"github.com/rashomon-io/rashomon/internal/node/sites"
 )
 
 // An injection is what a schedule's picks and a plan's faults have in common.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/portlinks"
+	"github.com/rashomon-io/rashomon/internal/node/portlinks"
 )
 
 // paths are the shapes of families that make links worse without cutting them.

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
-	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
+	"github.com/rashomon-io/rashomon/internal/node/stopsignal"
 )
 
 // stopTimeout is how long a node may take to exit unless its program has a grace period. It is the default of docker stop.

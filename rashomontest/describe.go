@@ -17,8 +17,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
-	"github.com/rashomon-io/rashomon/internal/world/linked"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
+	"github.com/rashomon-io/rashomon/internal/node/linked"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 // This file translates a System into a description.

@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/feature/description"
 	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
 )
 
 // describeReadiness uses the system's Ready, or else a request of its client. The model may be nil.

@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
-	"github.com/rashomon-io/rashomon/internal/world/aging"
+	"github.com/rashomon-io/rashomon/internal/node/aging"
 )
 
 // longestPoll limits how long one operation waits for events.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 	"github.com/rashomon-io/rashomon/rashomontest"
 )
 

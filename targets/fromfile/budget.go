@@ -14,7 +14,7 @@ import (
 	tree "text/template/parse"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
 )
 
 // What one execution of a template may use. That of an answer may use more in proportion to its reply.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
 )
 
 const (

@@ -14,9 +14,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/drivers"
-	"github.com/rashomon-io/rashomon/internal/world/commands"
-	nodelogs "github.com/rashomon-io/rashomon/internal/world/logs"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
+	"github.com/rashomon-io/rashomon/internal/node/commands"
+	nodelogs "github.com/rashomon-io/rashomon/internal/node/logs"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
 )
 
 // driverFields are what the templates of a driver's command are filled in from.

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
 )
 
 // Some servers report a missing key with an error status other than 404. This file learns that reply from a healthy

@@ -17,8 +17,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 // A place is what templates are filled in from.

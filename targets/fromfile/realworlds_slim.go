@@ -8,7 +8,7 @@ import (
 	"os/exec"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 func dockerWorld() cluster.World { return absentWorld(worldrules.Docker) }

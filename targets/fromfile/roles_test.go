@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	nodeprograms "github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 const roleClient = "name: x\nclient: {read: {http: GET /}}\n"

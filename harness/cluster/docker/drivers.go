@@ -20,8 +20,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/commands"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/node/commands"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
 
 var _ commands.Host = (*containers)(nil)

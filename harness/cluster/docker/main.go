@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
-	"github.com/rashomon-io/rashomon/internal/world/linked"
+	"github.com/rashomon-io/rashomon/internal/node/linked"
 )
 
 // serves says that this program calls Main, and so can be what runs in

@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
-	"github.com/rashomon-io/rashomon/internal/world/linked"
+	"github.com/rashomon-io/rashomon/internal/node/linked"
 )
 
 // patience is for how long a pod that runs waits for the harness, which looks for it all the time.

@@ -23,7 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/collect"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
 
 // A node is a pod.

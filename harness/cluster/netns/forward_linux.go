@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/localport"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
 )
 
 // A forward leads from a port on the machine's loopback interface to a port of a node.

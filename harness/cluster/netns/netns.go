@@ -28,7 +28,7 @@ package netns
 
 import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/linked"
+	"github.com/rashomon-io/rashomon/internal/node/linked"
 )
 
 // worldName is what --world takes.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
-	"github.com/rashomon-io/rashomon/internal/world/commands"
+	"github.com/rashomon-io/rashomon/internal/node/commands"
 )
 
 // A Network is a place in a cluster's network from which clients connect. Programs that run there

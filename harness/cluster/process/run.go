@@ -16,8 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/proc"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
-	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
+	"github.com/rashomon-io/rashomon/internal/node/stopsignal"
 )
 
 // settleTimeout bounds how long processes may take to stop or end. A thread that waits for

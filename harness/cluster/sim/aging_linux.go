@@ -10,8 +10,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
-	"github.com/rashomon-io/rashomon/internal/world/aging"
-	"github.com/rashomon-io/rashomon/internal/world/calendar"
+	"github.com/rashomon-io/rashomon/internal/node/aging"
+	"github.com/rashomon-io/rashomon/internal/node/calendar"
 )
 
 // savedFile is in a directory of saved disks, beside a directory for each node.

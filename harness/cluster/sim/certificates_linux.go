@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
-	"github.com/rashomon-io/rashomon/internal/world/calendar"
+	"github.com/rashomon-io/rashomon/internal/node/calendar"
 )
 
 // admitCertificates passes the calendar what a traced program is given. Go packages need no other date, because their

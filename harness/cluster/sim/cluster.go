@@ -22,9 +22,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
-	"github.com/rashomon-io/rashomon/internal/world/calendar"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
-	"github.com/rashomon-io/rashomon/internal/world/nodekind"
+	"github.com/rashomon-io/rashomon/internal/node/calendar"
+	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/node/nodekind"
 )
 
 // A simulation is a cluster.Cluster of goroutines.

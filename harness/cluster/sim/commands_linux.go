@@ -11,8 +11,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
-	"github.com/rashomon-io/rashomon/internal/world/commands"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/node/commands"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
 
 // assertionsDir is the value of commands.OutputVariable.

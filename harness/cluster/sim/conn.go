@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/node/inspect"
 )
 
 const (

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/world/calendar"
+	"github.com/rashomon-io/rashomon/internal/node/calendar"
 )
 
 // setDate sets the wall clocks of all programs, before any has started.

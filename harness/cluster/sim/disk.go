@@ -20,7 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
 	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/sparse"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/node/inspect"
 )
 
 // A disk is a directory of files in memory.

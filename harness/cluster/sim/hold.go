@@ -4,7 +4,7 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/holds"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
+	"github.com/rashomon-io/rashomon/internal/node/sites"
 )
 
 // Hold implements sites.Holder.

@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
-	"github.com/rashomon-io/rashomon/internal/world/nodekind"
+	"github.com/rashomon-io/rashomon/internal/node/nodekind"
 )
 
 // runInit gives the disk the effect of an init command. The caller holds the node's mu, which is released meanwhile.

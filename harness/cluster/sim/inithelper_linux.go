@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
-	"github.com/rashomon-io/rashomon/internal/world/calendar"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/node/calendar"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
 
 // The helper is this program with initHelperArgument and the directory of a request. See savedInit.

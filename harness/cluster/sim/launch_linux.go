@@ -18,8 +18,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
-	"github.com/rashomon-io/rashomon/internal/world/nodekind"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
+	"github.com/rashomon-io/rashomon/internal/node/nodekind"
 )
 
 // clientHome is the home directory of the programs that clients run.

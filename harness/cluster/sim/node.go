@@ -16,8 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/analysis/logtimes"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
-	"github.com/rashomon-io/rashomon/internal/world/nodekind"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
+	"github.com/rashomon-io/rashomon/internal/node/nodekind"
 )
 
 // endBudget is for the goroutines of nodes to end, in virtual time.

@@ -23,9 +23,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
-	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/node/nodekind"
 	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
-	"github.com/rashomon-io/rashomon/internal/world/nodekind"
 )
 
 // nodeRoot is the parent of the directories that nodes see.

@@ -7,7 +7,7 @@ import (
 	"errors"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/node/inspect"
 )
 
 var errNeedsLinux = errors.New("only Linux can simulate nodes that do not use Program.Run; use the process world, or a Linux container")

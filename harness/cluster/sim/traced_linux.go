@@ -17,9 +17,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/tracer"
 	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
-	"github.com/rashomon-io/rashomon/internal/world/inputs"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
+	"github.com/rashomon-io/rashomon/internal/node/inputs"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
 )
 
 // inheritedVariables tell a program of this machine where its code is. It inherits no others, because most differ

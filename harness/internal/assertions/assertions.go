@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/assert"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
 
 const (

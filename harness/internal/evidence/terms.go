@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
 
 const (

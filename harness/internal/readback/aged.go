@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/final"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/world/aging"
+	"github.com/rashomon-io/rashomon/internal/node/aging"
 )
 
 // Aged describes the data that a cluster had before the trial.

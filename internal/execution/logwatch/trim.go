@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
 
 // trimInterval is the time between two checks of the logs' sizes. A node can write a few hundred

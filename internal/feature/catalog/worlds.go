@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
+	"github.com/rashomon-io/rashomon/internal/node/sites"
 )
 
 // A World describes a place where nodes run.

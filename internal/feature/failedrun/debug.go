@@ -17,11 +17,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/node/inputs"
+	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/node/sites"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
-	"github.com/rashomon-io/rashomon/internal/world/inputs"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
 )
 
 // finishBudget is how long a replay may go on after its debugger has left, which usually kills the process that it debugs.

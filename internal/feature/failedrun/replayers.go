@@ -17,9 +17,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/world/aging"
-	"github.com/rashomon-io/rashomon/internal/world/inputs"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/node/aging"
+	"github.com/rashomon-io/rashomon/internal/node/inputs"
+	"github.com/rashomon-io/rashomon/internal/node/inspect"
 )
 
 // replayers are the processes that replay a case. Their target may have changed since it was recorded.

@@ -3,7 +3,7 @@ package hunting
 import (
 	"path/filepath"
 
-	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 )
 
 // profileFile is the coverage profile of the last hunt, beside its run directories.

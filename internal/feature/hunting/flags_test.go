@@ -10,8 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/world/linked"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
+	"github.com/rashomon-io/rashomon/internal/node/linked"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 // namespaces stands in for the netns world, whose modules our users would have to download if this test imported it.

@@ -14,8 +14,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
-	"github.com/rashomon-io/rashomon/internal/world/linked"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
+	"github.com/rashomon-io/rashomon/internal/node/linked"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 // This file moves a call out of its own world, for -rashomon.world or to repeat a failure where it occurred.

@@ -3,7 +3,7 @@ package mix
 import (
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/world/sites"
+	"github.com/rashomon-io/rashomon/internal/node/sites"
 )
 
 var (

@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
+	"github.com/rashomon-io/rashomon/internal/node/sites"
 )
 
 const (

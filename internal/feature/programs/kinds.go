@@ -5,8 +5,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/nodekind"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
+	"github.com/rashomon-io/rashomon/internal/node/nodekind"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 // Kinds returns what the target's nodes are. It asks the target's present Program, which a user may have replaced or wrapped.

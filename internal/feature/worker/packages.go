@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // BuildPackages builds the Go packages that the trial's nodes and clients need in its world. Workers

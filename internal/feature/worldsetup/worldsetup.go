@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/world/gobuild"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // A Request says which world is wanted, and which ones the program has.

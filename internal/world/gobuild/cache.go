@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/usercache"
-	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 )
 
 // The cache has three kinds of directories:

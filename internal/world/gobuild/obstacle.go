@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/internal/world/patch"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // SimulationObstacle returns why no installed Go toolchain can build a node for the simulation. A node without a

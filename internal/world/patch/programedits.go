@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/internal/world/protocol"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
+	"github.com/rashomon-io/rashomon/internal/node/protocol"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 // programFiles are added to the standard library of a simulated program. They contain the code that

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/env"
+	"github.com/rashomon-io/rashomon/internal/node/env"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

@@ -14,8 +14,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/env"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/node/env"
 )
 
 // A log that is opened again is what it was, wherever its node was killed: without the line

@@ -11,7 +11,7 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/env"
+	"github.com/rashomon-io/rashomon/internal/node/env"
 )
 
 // A forgetful state machine has no state.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
 )
 
 // oldServer compiles only with its own version of a module that Rashomon needs too. It exits if it

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/world/commands"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/node/commands"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
 
 // AssertionsDir is where all containers mount the volume to which their Antithesis SDKs write.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
+	"github.com/rashomon-io/rashomon/internal/node/sites"
 )
 
 // A diagRequest is struct inet_diag_req_v2 of sock_diag(7).

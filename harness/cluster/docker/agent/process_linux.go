@@ -11,7 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/proc"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
+	"github.com/rashomon-io/rashomon/internal/node/stopsignal"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
+	"github.com/rashomon-io/rashomon/internal/node/sites"
 )
 
 // A replyRequest sets a hold if it has Peers. Otherwise it asks about one, and may end it.

@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/proc"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
+	"github.com/rashomon-io/rashomon/internal/node/stopsignal"
 )
 
 // terminate begins a graceful stop of the node, which ends with ctx at the latest.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/env"
+	"github.com/rashomon-io/rashomon/internal/node/env"
 )
 
 // A Directory lists a cluster's nodes and their addresses on this machine's network. A world's

@@ -7,7 +7,7 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
 
 // A Disk tracks whether a node's disk still needs its cluster.Init. The zero value is an empty disk.

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/logs"
+	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
 
 func TestFailedInitEndsTheTrial(t *testing.T) {

@@ -2,7 +2,7 @@ package proxy
 
 import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/holds"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
+	"github.com/rashomon-io/rashomon/internal/node/sites"
 )
 
 // HoldReply implements sites.Holder for a network. What one read of a socket returns counts as a write.

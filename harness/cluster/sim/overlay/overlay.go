@@ -32,8 +32,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/internal/world/patch"
-	"github.com/rashomon-io/rashomon/internal/world/runenv"
 )
 
 // A Toolchain describes how to run go build, go run or go test with the overlay.

@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
-	"github.com/rashomon-io/rashomon/internal/world/worldrules"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/rashomontest"
 	"github.com/rashomon-io/rashomon/rashomontest/compose"
 	_ "github.com/rashomon-io/rashomon/rashomontest/containers"

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/node/stopsignal"
 	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
-	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
 )
 
 // idle announces that the node's traps are set, and keeps it running.

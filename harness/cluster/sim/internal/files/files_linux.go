@@ -21,7 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/collect"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
+	"github.com/rashomon-io/rashomon/internal/node/inspect"
 )
 
 // A Config describes a node's disk.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"syscall"
 
-	"github.com/rashomon-io/rashomon/internal/world/commands"
+	"github.com/rashomon-io/rashomon/internal/node/commands"
 )
 
 // An Exit is how a program ended. As an error, it reads like that of package os/exec.

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
-	"github.com/rashomon-io/rashomon/internal/world/protocol"
+	"github.com/rashomon-io/rashomon/internal/node/protocol"
 )
 
 type arguments = [6]protocol.Arg

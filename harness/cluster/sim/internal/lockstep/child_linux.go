@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/internal/world/protocol"
+	"github.com/rashomon-io/rashomon/internal/node/protocol"
 )
 
 // A child is the real process of a program, and the memory that it shares with the harness.

@@ -13,9 +13,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
-	"github.com/rashomon-io/rashomon/internal/world/inspect"
-	"github.com/rashomon-io/rashomon/internal/world/protocol"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
+	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/node/protocol"
+	"github.com/rashomon-io/rashomon/internal/node/sites"
 )
 
 // A Config describes one start of a program.

@@ -6,8 +6,8 @@ import (
 	"unsafe"
 
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
-	"github.com/rashomon-io/rashomon/internal/world/protocol"
-	"github.com/rashomon-io/rashomon/internal/world/sites"
+	"github.com/rashomon-io/rashomon/internal/node/protocol"
+	"github.com/rashomon-io/rashomon/internal/node/sites"
 )
 
 // Sites has the breakpoints of several processes, and counts their visits. The zero value has none.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"github.com/rashomon-io/rashomon/internal/world/protocol"
+	"github.com/rashomon-io/rashomon/internal/node/protocol"
 )
 
 // A traced program has more sites than an untraced one, and both must draw the same numbers.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"unsafe"
 
-	"github.com/rashomon-io/rashomon/internal/world/protocol"
+	"github.com/rashomon-io/rashomon/internal/node/protocol"
 )
 
 // Simulated descriptors are far above any real one, so that the kernel rejects a descriptor that

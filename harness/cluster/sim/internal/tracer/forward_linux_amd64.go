@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
-	"github.com/rashomon-io/rashomon/internal/world/protocol"
+	"github.com/rashomon-io/rashomon/internal/node/protocol"
 )
 
 // execute passes a call to the kernel. Its descriptors are the kernel's, its pointers are to the harness's heap, and it must not block.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
-	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
+	"github.com/rashomon-io/rashomon/internal/node/stopsignal"
 )
 
 // maxThreads limits the threads and unreaped processes of a program.

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/stopsignal"
+	"github.com/rashomon-io/rashomon/internal/node/stopsignal"
 )
 
 func (m *program) Terminate(grace time.Duration) (unforwarded func() string) {

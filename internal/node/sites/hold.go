@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
-	"github.com/rashomon-io/rashomon/internal/world/portlinks"
+	"github.com/rashomon-io/rashomon/internal/node/portlinks"
 )
 
 // HoldFault is what a world must support for holds of any write.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/world/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 )
 
 // A Plan says how a replay differs from the original. Its times are since the run began. The zero Plan changes nothing.
