@@ -14,11 +14,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/build/overlay"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/slim"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/internal/world/slim"
 )
 
 // A seed does not fix a run in real time, so the worlds can be compared only where the verdict does not depend on chance.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/execution/gotest"
 	"github.com/rashomon-io/rashomon/targets/images"
 )

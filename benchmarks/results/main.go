@@ -35,7 +35,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/rashomon-io/rashomon/internal/world/registry"
+	"github.com/rashomon-io/rashomon/internal/build/registry"
 )
 
 func main() {

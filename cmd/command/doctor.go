@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
 	"github.com/rashomon-io/rashomon/internal/base/live"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // doctorFiles are a store for one client, and its target file.

@@ -23,8 +23,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/execution/testlog"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 const (

@@ -4,7 +4,7 @@ package fromfile
 
 import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/slim"
+	"github.com/rashomon-io/rashomon/internal/build/slim"
 )
 
 type composeProject struct {

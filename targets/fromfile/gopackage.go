@@ -14,7 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 )
 
 // A goPackage is the main package of a client program or a step. The zero value means none.

@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/netns"
 )
 
-// This file has every use of the worlds that a worker of the simulation lacks; see internal/world/slim.
+// This file has every use of the worlds that a worker of the simulation lacks; see internal/build/slim.
 
 func dockerWorld() cluster.World { return docker.World() }
 

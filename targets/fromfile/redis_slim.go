@@ -6,7 +6,7 @@ import (
 	"context"
 	"io"
 
-	"github.com/rashomon-io/rashomon/internal/world/slim"
+	"github.com/rashomon-io/rashomon/internal/build/slim"
 )
 
 type redisClient = io.Closer

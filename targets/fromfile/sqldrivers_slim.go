@@ -2,7 +2,7 @@
 
 package fromfile
 
-import "github.com/rashomon-io/rashomon/internal/world/slim"
+import "github.com/rashomon-io/rashomon/internal/build/slim"
 
 func (*asker) openDatabase(string) (connection, error) { return connection{}, slim.SQL.Missing() }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
 
-	"github.com/rashomon-io/rashomon/internal/world/registry"
+	"github.com/rashomon-io/rashomon/internal/build/registry"
 )
 
 // Bounds of what may take long.

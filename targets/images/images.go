@@ -32,9 +32,9 @@ import (
 	"fmt"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/world/equivalent"
+	"github.com/rashomon-io/rashomon/internal/build/equivalent"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 // A Definition says what stands in for an official image.

@@ -18,8 +18,8 @@ import (
 	"github.com/containerd/errdefs"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
-	"github.com/rashomon-io/rashomon/internal/world/slim"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/slim"
 )
 
 // binary is the path of rashomon in its own image, too.

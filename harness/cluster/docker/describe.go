@@ -19,7 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/internal/base/live"
-	"github.com/rashomon-io/rashomon/internal/world/equivalent"
+	"github.com/rashomon-io/rashomon/internal/build/equivalent"
 )
 
 // WorldOf returns a docker world whose nodes are containers of testcontainers-go. Package

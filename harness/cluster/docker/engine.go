@@ -17,7 +17,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/live"
-	"github.com/rashomon-io/rashomon/internal/world/registry"
+	"github.com/rashomon-io/rashomon/internal/build/registry"
 )
 
 // engineTimeout bounds one piece of work of the engine, such as making a node. An agent that

@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 )
 
 // packageDir is where a container has the binary of its Go package.

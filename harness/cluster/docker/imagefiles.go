@@ -11,7 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/live"
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 )
 
 func init() {

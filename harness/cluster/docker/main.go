@@ -5,7 +5,7 @@ import (
 	"os"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/node/linked"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/power"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
 // outputTimeout bounds the wait for a dead container's last words.

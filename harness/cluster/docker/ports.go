@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 )
 
 // choosePorts sets the numbers of the node's ports.

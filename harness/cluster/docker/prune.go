@@ -11,8 +11,8 @@ import (
 	"github.com/moby/moby/client"
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/lockfile"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 // holdImages keeps other processes of this user from removing old images, until release is called. Whoever

@@ -12,8 +12,8 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 //go:embed sidecar/main.go

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -22,7 +22,7 @@ import (
 	_ "unsafe"
 
 	_ "github.com/rashomon-io/rashomon/harness/cluster/docker"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 //go:linkname sidecar github.com/rashomon-io/rashomon/harness/cluster/docker.sidecar

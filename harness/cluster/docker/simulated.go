@@ -19,8 +19,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/world/equivalent"
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+	"github.com/rashomon-io/rashomon/internal/build/equivalent"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 )
 
 // Simulated returns a simulation in which this world's requests describe the nodes.

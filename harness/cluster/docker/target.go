@@ -13,8 +13,8 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/equivalent"
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+	"github.com/rashomon-io/rashomon/internal/build/equivalent"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 )
 
 // imageConfig returns what an image says about its containers, without its files.

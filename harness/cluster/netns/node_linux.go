@@ -19,9 +19,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/power"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // nobody is the user and group that nodes see if the harness runs as root.

@@ -19,9 +19,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/localport"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // A node is one process at a time, in one place.

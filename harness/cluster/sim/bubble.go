@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/build/overlay"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
 )
 

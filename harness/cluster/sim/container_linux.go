@@ -17,9 +17,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 	"github.com/rashomon-io/rashomon/internal/node/inputs"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
 // containerPath is Docker's PATH for an image that sets none.

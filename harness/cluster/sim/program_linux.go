@@ -16,12 +16,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
 	"github.com/rashomon-io/rashomon/internal/node/nodekind"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // A program takes up to maxStartDelay of virtual time to start. Servers use their start time as an ID and

@@ -17,8 +17,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/files"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/node/nodekind"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // The trials of one invocation share the result of a node's first init command. That command never runs in the trial itself,

@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 	"github.com/rashomon-io/rashomon/internal/node/commands"
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
 // checkServices returns an error if the simulation cannot give the containers what their description requires.

@@ -20,12 +20,12 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/kernel"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/lockstep"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/sockets"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
+	"github.com/rashomon-io/rashomon/internal/build/overlay"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/node/nodekind"
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
 // nodeRoot is the parent of the directories that nodes see.

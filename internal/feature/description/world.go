@@ -6,8 +6,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // Worlds are what a front end knows about where the nodes can run. A reason is shown to the user, and may be empty.

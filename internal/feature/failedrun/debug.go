@@ -16,12 +16,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/node/inputs"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // finishBudget is how long a replay may go on after its debugger has left, which usually kills the process that it debugs.

@@ -11,11 +11,11 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
-	"github.com/rashomon-io/rashomon/internal/world/slim"
+	"github.com/rashomon-io/rashomon/internal/build/overlay"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/slim"
 )
 
 // Variant returns the build tags of the slim worker that simulates the target, or "" if that takes the

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/world/slim"
+	"github.com/rashomon-io/rashomon/internal/build/slim"
 )
 
 func TestPartsOfATargetFile(t *testing.T) {

@@ -1,5 +1,5 @@
 // Command slimworker runs a simulated trial or a built-in node for the rashomon command. Build tags
-// select its targets; see internal/world/slim.
+// select its targets; see internal/build/slim.
 package main
 
 import (

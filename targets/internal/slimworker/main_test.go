@@ -18,10 +18,10 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/slim"
 	"github.com/rashomon-io/rashomon/internal/testtier"
-	"github.com/rashomon-io/rashomon/internal/world/slim"
 	"github.com/rashomon-io/rashomon/targets"
 )
 

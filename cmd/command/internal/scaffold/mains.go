@@ -11,7 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/lazy"
 	"github.com/rashomon-io/rashomon/internal/base/project"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 )
 
 // Patterns of a directory's name, in lower case.

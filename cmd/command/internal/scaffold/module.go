@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/lazy"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 // minimumGo is the go directive of Rashomon's go.mod.

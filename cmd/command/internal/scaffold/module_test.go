@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 // pinVersions adds a replace directive for each of production's dependencies that the test

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
 )
 
 // serverFile is the name of the target file that is proposed for a Go main package.

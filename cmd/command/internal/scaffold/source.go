@@ -8,8 +8,8 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/lazy"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 // A Source says where a scaffold gets Rashomon. At most one field is set; neither is if

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
 func TestOptionalPortFollowsTheImage(t *testing.T) {

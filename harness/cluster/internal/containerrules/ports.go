@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 )
 
 // volumesDir is the directory of the data zone that holds a container's other data directories. Listings omit it.

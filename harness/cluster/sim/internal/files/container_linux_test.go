@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/world/imagefiles"
+	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 )
 
 func diskAt(t *testing.T, data string) *Disk {

@@ -1,5 +1,5 @@
 // Package hooks is the interface to the simulated processes of the patched Go runtime; see
-// internal/world/patch/_std/runtime.
+// internal/build/patch/_std/runtime.
 package hooks
 
 import (

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -27,7 +27,7 @@ func TestRepeats(t *testing.T) {
 // checkRepeats builds testdata/trial with the selected toolchain, checks that its seeds repeat,
 // and returns its path.
 func checkRepeats(t *testing.T) string {
-	binary, err := Binary(t.Context(), rebuild.Module+"/harness/cluster/sim/overlay/testdata/trial", func(step string) { t.Log(step) })
+	binary, err := Binary(t.Context(), rebuild.Module+"/internal/build/overlay/testdata/trial", func(step string) { t.Log(step) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func runSimTests(t *testing.T, nightly bool, example string) {
 		t.Fatal(err)
 	}
 	var marked []string
-	for _, dir := range []string{"..", "../internal/simtest"} {
+	for _, dir := range []string{"..", "../../../harness/cluster/sim/internal/simtest"} {
 		slow := testsThatReach(t, dir, "Nightly")
 		otherTier := func(name string) bool { return slices.Contains(slow, name) != nightly }
 		marked = append(marked, slices.DeleteFunc(testsThatReach(t, dir, "NeedsPatchedRuntime"), otherTier)...)

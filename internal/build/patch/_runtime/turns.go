@@ -197,7 +197,7 @@ func saltOf(gp *g) uint64 {
 
 // overlayApplied initializes a variable of package overlay, which is false in other runtimes.
 //
-//go:linkname overlayApplied github.com/rashomon-io/rashomon/harness/cluster/sim/overlay.applied
+//go:linkname overlayApplied github.com/rashomon-io/rashomon/internal/build/overlay.applied
 var overlayApplied = true
 
 // setNode has the caller, and whatever it begins from now on, be of the node with that number,

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 // Package is the main package.

@@ -19,9 +19,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/usercache"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 //go:embed _runtime/turns.go

@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
 	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/project"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 // A source says where a package is found.

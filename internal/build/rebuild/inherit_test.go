@@ -50,7 +50,7 @@ import (
 	"runtime"
 	"syscall"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 var version string

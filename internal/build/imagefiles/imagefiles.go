@@ -19,8 +19,8 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
 
 // An Image is the configuration and the flattened files of a container image.

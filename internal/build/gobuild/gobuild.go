@@ -27,8 +27,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/build/patch"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
-	"github.com/rashomon-io/rashomon/internal/world/patch"
 )
 
 // An Error reports that a package cannot be built. Its text may have several lines.

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
-	"github.com/rashomon-io/rashomon/harness/cluster/sim/overlay"
+	"github.com/rashomon-io/rashomon/internal/build/overlay"
+	"github.com/rashomon-io/rashomon/internal/build/patch"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
-	"github.com/rashomon-io/rashomon/internal/world/patch"
 )
 
 // SimulationObstacle returns why no installed Go toolchain can build a node for the simulation. A node without a

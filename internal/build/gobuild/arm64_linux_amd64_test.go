@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/patch"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/qemu"
-	"github.com/rashomon-io/rashomon/internal/world/patch"
 )
 
 // addPrograms builds the nodes of package sim's tests, and adds them to the archive as this invocation's binaries.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/usercache"
-	"github.com/rashomon-io/rashomon/internal/world/gobuild"
+	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 )
 
 // engineVariable makes the fake engine "absent" or "stuck".

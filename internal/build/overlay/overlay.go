@@ -16,7 +16,7 @@
 // package sim can run servers that use packages net and os.
 //
 // A third set turns a user's main package into one node of the simulation: a process with one thread,
-// which takes turns with the harness. The edits are in internal/world/patch.
+// which takes turns with the harness. The edits are in internal/build/patch.
 package overlay
 
 import (
@@ -31,9 +31,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/rebuild"
+	"github.com/rashomon-io/rashomon/internal/build/patch"
+	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
-	"github.com/rashomon-io/rashomon/internal/world/patch"
 )
 
 // A Toolchain describes how to run go build, go run or go test with the overlay.
