@@ -18,7 +18,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/containerrules"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
 )

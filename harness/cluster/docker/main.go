@@ -4,7 +4,7 @@ import (
 	"errors"
 	"os"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
 	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/node/linked"
 )

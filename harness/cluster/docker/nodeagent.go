@@ -12,7 +12,7 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
 

@@ -18,7 +18,7 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/collect"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"

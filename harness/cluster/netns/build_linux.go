@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"

@@ -5,7 +5,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
 )

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent/vdso"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent/vdso"
 )
 
 // lackOfClocks returns why clock faults are unavailable on this machine, or nil.

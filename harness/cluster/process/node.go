@@ -12,7 +12,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent/vdso"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent/vdso"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/changed"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"

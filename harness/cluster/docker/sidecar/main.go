@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
 )
 
 func main() {

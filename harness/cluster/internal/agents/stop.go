@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
 )
 
 // Terminate implements that of lifecycle.Run through a node's agent.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent/vdso"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent/vdso"
 )
 
 // Main is the agent's: it answers the requests on its standard input until that

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent/vdso"
+	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent/vdso"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 )
 
