@@ -3,7 +3,7 @@ package harness
 import (
 	"fmt"
 
-	"github.com/rashomon-io/rashomon/internal/execution/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/traits"
 )
 
 // leaderOnlySetting names the way in which the user declares that only the leader serves.

@@ -19,7 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
+	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
 // A watch records the nodes that end by themselves, from when the cluster serves

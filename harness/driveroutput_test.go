@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 // verbose returns a driver that prints an assertion in the middle of 1.2 MB. It is false in the run with that number.

@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
-	"github.com/rashomon-io/rashomon/internal/execution/drivers"
 	"github.com/rashomon-io/rashomon/internal/node/commands"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 // driven returns the part that drivers have in the trial.

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/execution/drivers"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 // An importer counts the runs of a load at each node.

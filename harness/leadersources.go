@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
 // queriedLeaders returns the query that asks the target's own functions, or nil if it has none.

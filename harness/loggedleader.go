@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
-	"github.com/rashomon-io/rashomon/internal/execution/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
+	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
 // shardGroup is the name of the group in Target.Elected that captures the shard.

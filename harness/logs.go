@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
+	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
 // DefaultLogPatterns match lines that no target may log: a Go panic, even a recovered one, a data

@@ -9,9 +9,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/project"
-	"github.com/rashomon-io/rashomon/internal/execution/exact"
-	"github.com/rashomon-io/rashomon/internal/execution/traits"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
+	"github.com/rashomon-io/rashomon/internal/trial/exact"
+	"github.com/rashomon-io/rashomon/internal/trial/traits"
 )
 
 // A manifestFile is the trial.json of one attempt.

@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/execution/exact"
-	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/exact"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
 // A Scheduler is a Nemesis whose faults follow from its name, its interval and the trial's seed.

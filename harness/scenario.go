@@ -13,7 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/drivers"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 // A scenario is a Nemesis whose faults follow from the steps of a function. The faults phase lasts as long as those.

@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
 )
 
 // HeartbeatPlan returns the operations of the observers.

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
-	"github.com/rashomon-io/rashomon/internal/execution/capability"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // A KVClient serves the kv workload. It may also have any of these methods:

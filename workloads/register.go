@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/capability"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // A RegisterClient serves integers under keys. It is all that a store needs to

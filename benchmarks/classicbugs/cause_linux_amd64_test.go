@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/execution/cause"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 // Each hunt also injects events that have nothing to do with its bug.

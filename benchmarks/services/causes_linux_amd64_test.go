@@ -10,7 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/cause"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 // storeBugs returns bugs of package classicbugs. Some of those need two faults, and naming either is right.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
 func TestConfirmationAdvice(t *testing.T) {

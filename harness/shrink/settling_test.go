@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/trial/settle"
 )
 
 func TestRepeatedFinalReadsAreOneRound(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/drivers"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 // addresses is what decides the node of the next run.

@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
+	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
 // copyBudget limits each step that is taken on all nodes at once: pause, copy and resume.

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/settle"
+	"github.com/rashomon-io/rashomon/internal/trial/settle"
 )
 
 // readBackAfter calls readBack after the final reads that the phases describe, and returns its round. That may find a

@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/cue"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
 )
 
 // These limit the operations of one cue.

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/cue"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
 )
 
 // A script has guests, and keeps what they issue.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
-	"github.com/rashomon-io/rashomon/internal/execution/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
 func TestOnlyRivalsInOneTermShareIt(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
-	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
+	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
 // A scripted cluster of three nodes and six workers refuses a number of requests.

@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
-	"github.com/rashomon-io/rashomon/internal/execution/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
 )
 
 // PerNode is the greatest number of observers at one node. Two of them read and two update, so that each pair keeps its

@@ -23,7 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/logwatch"
+	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
 // A Waiter follows the recovery of one trial's cluster.

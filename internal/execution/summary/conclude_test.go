@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/claims"
-	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
 func TestConfirmedFixListsOnlyWhatNoRunTested(t *testing.T) {

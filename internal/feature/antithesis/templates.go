@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/drivers"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 // A kind is the start of a command's name, which says when that runs.

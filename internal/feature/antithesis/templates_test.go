@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/execution/drivers"
+	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
 func templatesOf(files string) templates {

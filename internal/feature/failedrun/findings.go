@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/cause"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 // findings are what a search has shown about the events of a case.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/project"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 func TestOldRunsNameTheirTestInTheCommand(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
 func TestSimilarRunsAreCheckedLikeTheReplay(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
-	"github.com/rashomon-io/rashomon/internal/execution/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 )
 
 // A Result is what a hunt found and how much it tested.

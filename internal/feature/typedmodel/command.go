@@ -8,7 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 // CheckFlag is the flag of go test with which a test checks a saved run against its model.

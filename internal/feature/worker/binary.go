@@ -26,9 +26,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/build/overlay"
 	"github.com/rashomon-io/rashomon/internal/build/patch"
 	"github.com/rashomon-io/rashomon/internal/build/rebuild"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
 	"github.com/rashomon-io/rashomon/internal/execution/gotest"
 	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 // NotDeterministic starts the warning that one seed may give different histories.

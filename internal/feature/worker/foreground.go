@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/build/overlay"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 // A Foreground runs the single trial of a command, in a worker if that is necessary.

@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
-	"github.com/rashomon-io/rashomon/internal/execution/exact"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/exact"
 )
 
 // A simulated history depends on more than the trial's settings: on whether each was given or derived, and on every

@@ -11,8 +11,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/execution/caller"
-	"github.com/rashomon-io/rashomon/internal/execution/exact"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/exact"
 )
 
 // asked names its faults in an order that the manifest does not keep, and leaves most settings open.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	statement "github.com/rashomon-io/rashomon/internal/execution/cause"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 // These limits keep a bug report short enough to paste into an issue.

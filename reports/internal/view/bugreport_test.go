@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness/history"
-	statement "github.com/rashomon-io/rashomon/internal/execution/cause"
+	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/reports/internal/fixture"
 )
 

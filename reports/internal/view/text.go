@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
-	statement "github.com/rashomon-io/rashomon/internal/execution/cause"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 // TextViolations bounds the violations of one run in text.

@@ -10,8 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	statement "github.com/rashomon-io/rashomon/internal/execution/cause"
 	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 // A timeline is the drawing of a violation: a lane a process, a bar an

@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/cause"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 // An Original describes the failure whose fix is checked, so that other findings can be distinguished from it. The anomaly does not
