@@ -3,7 +3,7 @@ package harness
 import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/results/summary"
 )
 
 // Summary describes a result in about 20 lines, as the command does: PASS, FAIL or INCONCLUSIVE with the

@@ -3,7 +3,7 @@ package reports
 import (
 	"testing"
 
-	"github.com/rashomon-io/rashomon/harness/campaign"
+	"github.com/rashomon-io/rashomon/internal/results/campaign"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 

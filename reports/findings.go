@@ -3,7 +3,7 @@ package reports
 import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/findings"
+	"github.com/rashomon-io/rashomon/internal/results/findings"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/campaign"
+	"github.com/rashomon-io/rashomon/internal/results/campaign"
 )
 
 // The page draws a violation of each group, of the smaller run if there is one, and tells of one that has no result.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/harness/campaign"
-	"github.com/rashomon-io/rashomon/harness/campaign/bucket/gateway"
+	"github.com/rashomon-io/rashomon/internal/campaign/bucket/gateway"
+	"github.com/rashomon-io/rashomon/internal/results/campaign"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 

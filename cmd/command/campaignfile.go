@@ -12,9 +12,9 @@ import (
 	"github.com/goccy/go-yaml/token"
 	"github.com/spf13/pflag"
 
-	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
+	"github.com/rashomon-io/rashomon/internal/campaign/runner"
 )
 
 // readFlags sets the flags that a YAML file names, unless the command line has.

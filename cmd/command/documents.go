@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/campaign"
-	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/campaign/runner"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
+	"github.com/rashomon-io/rashomon/internal/results/campaign"
 )
 
 // These types are what --json prints where no stored file has the right shape. Like the stored

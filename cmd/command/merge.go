@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/harness/campaign/runner"
+	"github.com/rashomon-io/rashomon/internal/campaign/runner"
 )
 
 func (c Command) mergeCommand() *cobra.Command {

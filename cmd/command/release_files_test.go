@@ -18,8 +18,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/cmd/command"
 	"github.com/rashomon-io/rashomon/cmd/textbook"
-	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/results/campaign"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )

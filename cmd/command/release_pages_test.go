@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/reports/site"
+	"github.com/rashomon-io/rashomon/internal/campaign/site"
 )
 
 func TestStoredRunsAreServed(t *testing.T) {

@@ -15,11 +15,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/campaign"
-	"github.com/rashomon-io/rashomon/harness/campaign/runner"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
+	"github.com/rashomon-io/rashomon/internal/campaign/runner"
+	"github.com/rashomon-io/rashomon/internal/results/campaign"
 	"github.com/rashomon-io/rashomon/reports"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/reports/site"
+	"github.com/rashomon-io/rashomon/internal/campaign/site"
 )
 
 func (c Command) serveCommand() *cobra.Command {

@@ -19,9 +19,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/rundir"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/promises"
 	"github.com/rashomon-io/rashomon/internal/feature/experiment"
 	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/results/promises"
 	"github.com/rashomon-io/rashomon/reports"
 )
 

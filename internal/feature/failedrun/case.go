@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
-	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/results/summary"
 )
 
 // A Case is a recorded run with a violation.

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/rundir"
-	"github.com/rashomon-io/rashomon/internal/execution/findings"
+	"github.com/rashomon-io/rashomon/internal/results/findings"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 

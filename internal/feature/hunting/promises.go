@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/promises"
-	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/results/promises"
+	"github.com/rashomon-io/rashomon/internal/results/summary"
 )
 
 // addPromises stores the totals, and describes those of the known findings.

@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/promises"
+	"github.com/rashomon-io/rashomon/internal/results/promises"
 )
 
 // A workloadTally adds up the evidence of each workload by itself. A trial of registers shows nothing about sets.

@@ -16,8 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/execution/summary"
 	"github.com/rashomon-io/rashomon/internal/execution/testlog"
+	"github.com/rashomon-io/rashomon/internal/results/summary"
 )
 
 // A Run is a trial and its outcome.

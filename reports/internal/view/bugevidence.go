@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/results/summary"
 )
 
 // The limits of the evidence in a bug report.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/results/summary"
 	statement "github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/results/summary"
 )
 
 // A Grid is a table with grouped columns and titled sections, for a terminal or a page.

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/findings"
+	"github.com/rashomon-io/rashomon/internal/results/findings"
 )
 
 // openSeeds is the number of seeds that a hunt's page shows before the reader unfolds the rest.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/summary"
+	"github.com/rashomon-io/rashomon/internal/results/summary"
 )
 
 // A conclusion is a run's result in plain words. It agrees with the exit code.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/results/campaign"
 )
 
 // A merge copies whole run directories, and only into their campaign's directory.

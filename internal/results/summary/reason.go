@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/promises"
+	"github.com/rashomon-io/rashomon/internal/results/promises"
 )
 
 // Reason explains the worst verdict among the runs.

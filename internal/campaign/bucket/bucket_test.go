@@ -14,7 +14,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/rashomon-io/rashomon/harness/campaign/bucket/gateway"
+	"github.com/rashomon-io/rashomon/internal/campaign/bucket/gateway"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 

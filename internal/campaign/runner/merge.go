@@ -13,11 +13,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/campaign"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/sparse"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/results/campaign"
 )
 
 var (

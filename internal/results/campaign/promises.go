@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/internal/execution/promises"
+	"github.com/rashomon-io/rashomon/internal/results/promises"
 )
 
 // poolEvidence returns a copy of the runs, in which those pass that other runs of their target make up for.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/rashomon-io/rashomon/harness/campaign"
-	"github.com/rashomon-io/rashomon/harness/campaign/bucket"
+	"github.com/rashomon-io/rashomon/internal/campaign/bucket"
+	"github.com/rashomon-io/rashomon/internal/results/campaign"
 )
 
 func TestMissingBucketIsFoundBeforeTheTrials(t *testing.T) {
