@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 
-	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/describe/typedmodel"
 )
 
 // A Model says what clients do and which answers are correct. [Porcupine] is the only implementation.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/feature/description"
+	"github.com/rashomon-io/rashomon/internal/describe/description"
 )
 
 // Membership says how nodes join and leave a running cluster, which the fault "members" needs. Each function sends its

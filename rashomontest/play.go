@@ -12,9 +12,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
+	"github.com/rashomon-io/rashomon/internal/describe/scenario"
+	"github.com/rashomon-io/rashomon/internal/describe/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
-	"github.com/rashomon-io/rashomon/internal/feature/scenario"
-	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/description"
+	"github.com/rashomon-io/rashomon/internal/describe/description"
 )
 
 // A Role is one kind of node, such as the servers of a service or the database behind them. Roles start in their

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/describe/programs"
 	"github.com/rashomon-io/rashomon/rashomontest"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
-	"github.com/rashomon-io/rashomon/internal/feature/description"
-	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/describe/description"
+	"github.com/rashomon-io/rashomon/internal/describe/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 

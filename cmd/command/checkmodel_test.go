@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/feature/typedmodel"
+	"github.com/rashomon-io/rashomon/internal/describe/typedmodel"
 )
 
 func TestRunOfATestsModelNamesTheTest(t *testing.T) {

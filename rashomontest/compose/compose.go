@@ -15,7 +15,7 @@ import (
 	"os"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/feature/compose"
+	"github.com/rashomon-io/rashomon/internal/describe/compose"
 	"github.com/rashomon-io/rashomon/rashomontest"
 	_ "github.com/rashomon-io/rashomon/rashomontest/containers" // registers the docker world
 )

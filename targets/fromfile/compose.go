@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/internal/feature/compose"
+	"github.com/rashomon-io/rashomon/internal/describe/compose"
 )
 
 // Propose returns the text of a target file that belongs in the same directory as a Compose file.

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/description"
+	"github.com/rashomon-io/rashomon/internal/describe/description"
 )
 
 // This file translates a target file into a description.

@@ -26,8 +26,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
-	"github.com/rashomon-io/rashomon/internal/feature/description"
-	nodeprograms "github.com/rashomon-io/rashomon/internal/feature/programs"
+	"github.com/rashomon-io/rashomon/internal/describe/description"
+	nodeprograms "github.com/rashomon-io/rashomon/internal/describe/programs"
 )
 
 // A file is what the YAML says. docs/target.schema.json is made of it.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	nodeprograms "github.com/rashomon-io/rashomon/internal/feature/programs"
+	nodeprograms "github.com/rashomon-io/rashomon/internal/describe/programs"
 	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/feature/description"
+	"github.com/rashomon-io/rashomon/internal/describe/description"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/description"
+	"github.com/rashomon-io/rashomon/internal/describe/description"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/benchmarks/verdicts/recovery/testdata/wire"
-	"github.com/rashomon-io/rashomon/internal/feature/scenario"
+	"github.com/rashomon-io/rashomon/internal/describe/scenario"
 	"github.com/rashomon-io/rashomon/rashomontest"
 )
 

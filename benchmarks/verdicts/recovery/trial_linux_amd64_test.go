@@ -21,7 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/build/overlay"
 	"github.com/rashomon-io/rashomon/internal/build/rebuild"
-	"github.com/rashomon-io/rashomon/internal/feature/scenario"
+	"github.com/rashomon-io/rashomon/internal/describe/scenario"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 	"github.com/rashomon-io/rashomon/workloads"

@@ -26,8 +26,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/build/overlay"
 	"github.com/rashomon-io/rashomon/internal/build/patch"
 	"github.com/rashomon-io/rashomon/internal/build/rebuild"
+	"github.com/rashomon-io/rashomon/internal/describe/programs"
 	"github.com/rashomon-io/rashomon/internal/execution/gotest"
-	"github.com/rashomon-io/rashomon/internal/feature/programs"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 

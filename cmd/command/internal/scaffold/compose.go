@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
-	"github.com/rashomon-io/rashomon/internal/feature/compose"
+	"github.com/rashomon-io/rashomon/internal/describe/compose"
 )
 
 // ComposeTargetFile is the name of the target file that WriteForCompose creates.

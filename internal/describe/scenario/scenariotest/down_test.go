@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
-	"github.com/rashomon-io/rashomon/internal/feature/scenario"
+	"github.com/rashomon-io/rashomon/internal/describe/scenario"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

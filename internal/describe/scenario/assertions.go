@@ -91,7 +91,7 @@ func (r *Run) place() string { return r.callers()[0] }
 // machinery has the beginnings of the names of functions that are not the test's.
 var machinery = []string{
 	"runtime.", "testing.", "github.com/stretchr/testify/",
-	"github.com/rashomon-io/rashomon/rashomontest.", "github.com/rashomon-io/rashomon/internal/feature/scenario.",
+	"github.com/rashomon-io/rashomon/rashomontest.", "github.com/rashomon-io/rashomon/internal/describe/scenario.",
 }
 
 // callers returns the places of the innermost calls of the test that are not in helpers. There is at least one.
