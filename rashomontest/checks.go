@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
-	"github.com/rashomon-io/rashomon/internal/feature/catalog"
+	"github.com/rashomon-io/rashomon/internal/worker/catalog"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

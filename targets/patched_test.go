@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/internal/build/overlay"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
 // ranPatched runs the test in a new process with the patched runtime, where a seed fixes the schedule. It returns

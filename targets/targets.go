@@ -6,7 +6,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
-	"github.com/rashomon-io/rashomon/internal/feature/catalog"
+	"github.com/rashomon-io/rashomon/internal/worker/catalog"
 	"github.com/rashomon-io/rashomon/targets/async"
 	"github.com/rashomon-io/rashomon/targets/etcd"
 	"github.com/rashomon-io/rashomon/targets/lww"

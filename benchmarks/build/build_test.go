@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/build/overlay"
 	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/build/slim"
+	"github.com/rashomon-io/rashomon/internal/worker/pool"
 )
 
 const root = "../.."

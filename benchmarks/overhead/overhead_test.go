@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/build/rebuild"
-	"github.com/rashomon-io/rashomon/internal/execution/gotest"
+	"github.com/rashomon-io/rashomon/internal/worker/gotest"
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 

@@ -19,8 +19,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/attach"
 	"github.com/rashomon-io/rashomon/harness/cluster/kubernetes"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worker/catalog"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -47,7 +47,7 @@ func TestCatalogDescribesWorkloadsAndAnomalies(t *testing.T) {
 	var groups []string
 	for _, anomaly := range catalog.Anomalies() {
 		if anomaly.Description == "" {
-			t.Errorf("anomaly %q has no description in internal/feature/catalog/anomalies.go", anomaly.Name)
+			t.Errorf("anomaly %q has no description in internal/worker/catalog/anomalies.go", anomaly.Name)
 		}
 		groups = append(groups, anomaly.Group)
 	}
@@ -94,7 +94,7 @@ func TestCatalogDescribesOptionsAndBugs(t *testing.T) {
 		described := map[string]bool{} // both "key" and "key=value"
 		for _, option := range slices.Concat(target.Options, target.Bugs) {
 			if option.Description == "" {
-				t.Errorf("%s:%s has no description in internal/feature/catalog/targets.go", system.Name, option.Text)
+				t.Errorf("%s:%s has no description in internal/worker/catalog/targets.go", system.Name, option.Text)
 			}
 			if _, err := targets.Parse(system.Name + ":" + option.Text); err != nil {
 				t.Errorf("%s:%s is described but not accepted: %v", system.Name, option.Text, err)
@@ -114,7 +114,7 @@ func TestCatalogDescribesOptionsAndBugs(t *testing.T) {
 		}
 		for _, option := range slices.Concat(keys, bugs) {
 			if !described[option] {
-				t.Errorf("%s:%s has no description in internal/feature/catalog/targets.go", system.Name, option)
+				t.Errorf("%s:%s has no description in internal/worker/catalog/targets.go", system.Name, option)
 			}
 		}
 	}

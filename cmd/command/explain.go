@@ -13,9 +13,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports"
 )
 

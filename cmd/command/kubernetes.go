@@ -14,10 +14,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/campaign/kubernetes"
 	"github.com/rashomon-io/rashomon/internal/campaign/runner"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // deletes is how long a job may take to be deleted, once the command has been interrupted.

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rashomon-io/rashomon/cmd/command"
-	"github.com/rashomon-io/rashomon/internal/feature/catalog"
+	"github.com/rashomon-io/rashomon/internal/worker/catalog"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/workloads"
 )

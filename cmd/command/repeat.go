@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/internal/build/overlay"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
 // replaceProcess returns only if it fails.

@@ -16,10 +16,10 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/settle"
+	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
 // ErrUnchecked is wrapped by the error for a run whose result.json is missing or damaged.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/worker/pool"
 )
 
 // The worker never answers, and exits when the pool dismisses it.

@@ -21,8 +21,8 @@ import (
 var mayReadClaims = []string{
 	"internal/analysis/policy/",
 
-	"harness/history/claim.go", "harness/history/survival.go", "internal/formats/load/", "harness/spec/catalog.go", "harness/spec/replay.go",
-	"internal/analysis/claims/workloads.go", "internal/analysis/identity/identity.go", "internal/feature/catalog/exceptions.go",
+	"harness/history/claim.go", "harness/history/survival.go", "internal/formats/load/", "internal/worker/spec/catalog.go", "internal/worker/spec/replay.go",
+	"internal/analysis/claims/workloads.go", "internal/analysis/identity/identity.go", "internal/worker/catalog/exceptions.go",
 	"cmd/command/exceptions.go", "rashomontest/system.go", "targets/", "examples/", "benchmarks/",
 
 	"reports/internal/view/", "reports/internal/comparison/tables.go", "reports/internal/fixture/",

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 func TestWarmupAndItsOlderName(t *testing.T) {

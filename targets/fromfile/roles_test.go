@@ -8,8 +8,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	nodeprograms "github.com/rashomon-io/rashomon/internal/describe/programs"
-	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
+	"github.com/rashomon-io/rashomon/internal/worker/worldsetup"
 )
 
 const roleClient = "name: x\nclient: {read: {http: GET /}}\n"

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/campaign/bucket"
 	"github.com/rashomon-io/rashomon/internal/results/campaign"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // Defaults of [Options].

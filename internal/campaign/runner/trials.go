@@ -13,9 +13,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/feature/mix"
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/results/campaign"
+	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 func TestAnErrorIsReportedBeforeTheNextSystemRuns(t *testing.T) {

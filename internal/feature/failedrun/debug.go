@@ -15,13 +15,13 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/build/gobuild"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/node/inputs"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
+	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/worker/pool"
 )
 
 // finishBudget is how long a replay may go on after its debugger has left, which usually kills the process that it debugs.

@@ -13,13 +13,13 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // DefaultExplainLimit is the default time limit of [Run.Explain].

@@ -10,12 +10,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // A budget limits the search for the needed events. No replay starts after its time, unless fewer than leastReplays have

@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/pool"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/live"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/node/aging"
 	"github.com/rashomon-io/rashomon/internal/node/inputs"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/worker/pool"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // replayers are the processes that replay a case. Their target may have changed since it was recorded.

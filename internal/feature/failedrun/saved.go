@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // A saved failure is a directory with seedFile, the spec.Trial that found it, or with the plan of a shrunk run, or both.

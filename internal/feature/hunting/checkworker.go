@@ -13,13 +13,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
-	"github.com/rashomon-io/rashomon/harness/spec"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/node/env"
 	"github.com/rashomon-io/rashomon/internal/node/linked"
 	"github.com/rashomon-io/rashomon/internal/node/nodekind"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // nodeArgument and a cluster.Place in JSON end the arguments of a test binary that runs as a node.

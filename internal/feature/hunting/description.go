@@ -14,8 +14,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
 // A Description is a Result in words, which are not escaped. [Description.Brief], [Description.Text] and the hunt's page

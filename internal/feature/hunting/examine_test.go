@@ -6,9 +6,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/worker/pool"
 )
 
 func TestFindingsShareOneBudgetAndSayWhatItSkipped(t *testing.T) {

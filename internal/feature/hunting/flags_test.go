@@ -9,9 +9,9 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/node/linked"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // namespaces stands in for the netns world, whose modules our users would have to download if this test imported it.

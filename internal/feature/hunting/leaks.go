@@ -9,12 +9,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/analysis/census"
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // checkLeaks runs the trial whose censuses show the goroutines and descriptors that faults leave behind. It kills only one

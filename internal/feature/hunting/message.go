@@ -10,8 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/simlimits"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/build/patch"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
 // relative shortens a path within the package's directory.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
+	"github.com/rashomon-io/rashomon/internal/worker"
 )
 
 // relayProgress copies the progress lines of the call's workers to out, until stopProgress is called. Simulated

@@ -18,14 +18,14 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/execution/testlog"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/node/linked"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
+	"github.com/rashomon-io/rashomon/internal/worker/testlog"
 )
 
 // access matches one side of a data race, and captures its kind, and the innermost function and line outside the runtime.

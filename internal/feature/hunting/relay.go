@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/execution/testlog"
+	"github.com/rashomon-io/rashomon/internal/worker/testlog"
 )
 
 // The numbers of distinct messages, and of other lines, that one call of Check copies from trials in which the test

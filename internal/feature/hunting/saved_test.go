@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 const seedFile = "seed.json"

@@ -24,7 +24,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/execution/testlog"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
@@ -32,6 +31,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/results/promises"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
+	"github.com/rashomon-io/rashomon/internal/worker/testlog"
 )
 
 // A tally collects the outcomes of seeds into a Result.

@@ -14,12 +14,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/pool"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/worker/pool"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 var pass = checker.Result{Verdict: checker.Valid, AsClaimed: checker.AsClaimed}

@@ -8,14 +8,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
-	"github.com/rashomon-io/rashomon/internal/feature/catalog"
-	"github.com/rashomon-io/rashomon/internal/feature/worker"
-	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
 	"github.com/rashomon-io/rashomon/internal/node/linked"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
+	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/worker/catalog"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
+	"github.com/rashomon-io/rashomon/internal/worker/worldsetup"
 )
 
 // This file moves a call out of its own world, for -rashomon.world or to repeat a failure where it occurred.

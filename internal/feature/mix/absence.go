@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // simulatedAbsences outlast what systems keep for a node that is away, such as hints and tombstones.

@@ -5,10 +5,10 @@ import (
 	"maps"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // An attack is one sort of fault at several sites. A program has hundreds of sites, so one in each seed would be too few.

@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
-	"github.com/rashomon-io/rashomon/internal/feature/catalog"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
+	"github.com/rashomon-io/rashomon/internal/worker/catalog"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/statistics"
-	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // drawAfterFailovers returns the seeds of a hunt, and the trials with faults that it ran besides.

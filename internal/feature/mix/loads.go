@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // A load is the length of the faults phase, the request rate and, unless it is 0, the number of clients at each node.

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 func TestNumberOfClientsVaries(t *testing.T) {

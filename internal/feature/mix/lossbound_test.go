@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 func TestSomeSeedsTestTheBoundOnLoss(t *testing.T) {

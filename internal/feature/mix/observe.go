@@ -12,7 +12,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
@@ -20,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/execution/triggers"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
+	"github.com/rashomon-io/rashomon/internal/worker/pool"
 )
 
 // An observation is what one trial has shown.

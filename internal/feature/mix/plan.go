@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // A plan is a drawn trial. Its Nemesis is printed from its faults, unless that is fixed.

@@ -3,7 +3,7 @@ package mix
 import (
 	"fmt"
 
-	"github.com/rashomon-io/rashomon/harness/spec"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // Not every system can run these sorts of seed, and a hunt must not fail because it tried.

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 func TestSomeSeedsLowerAllSettings(t *testing.T) {

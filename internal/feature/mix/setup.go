@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // New returns the mix of a hunt.

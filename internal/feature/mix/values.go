@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 const mostValueBytes = 16 << 20 // in the values of all operations of a seed

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/pool"
+	"github.com/rashomon-io/rashomon/internal/worker/pool"
 )
 
 func TestCutShort(t *testing.T) {

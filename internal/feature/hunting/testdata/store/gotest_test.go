@@ -83,7 +83,7 @@ func TestLateChecks(t *testing.T) {
 	case "leaks":
 		defer func() {
 			stacks := make([]byte, 1<<20)
-			if stacks = stacks[:runtime.Stack(stacks, true)]; bytes.Contains(stacks, []byte("harness/pool.")) {
+			if stacks = stacks[:runtime.Stack(stacks, true)]; bytes.Contains(stacks, []byte("internal/worker/pool.")) {
 				t.Errorf("found unexpected goroutines:\n%s", stacks)
 			}
 		}()

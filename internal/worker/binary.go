@@ -18,7 +18,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/pool"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/live"
@@ -27,8 +26,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/build/patch"
 	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
-	"github.com/rashomon-io/rashomon/internal/execution/gotest"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/worker/gotest"
+	"github.com/rashomon-io/rashomon/internal/worker/pool"
 )
 
 // NotDeterministic starts the warning that one seed may give different histories.

@@ -3,7 +3,7 @@ package spec
 import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
+	"github.com/rashomon-io/rashomon/internal/worker/worldsetup"
 )
 
 // worldRequest asks for the world of t among those of the catalog.

@@ -20,9 +20,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
 	"github.com/rashomon-io/rashomon/internal/describe/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/fault/requested"
-	"github.com/rashomon-io/rashomon/internal/feature/catalog"
-	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
+	"github.com/rashomon-io/rashomon/internal/worker/catalog"
+	"github.com/rashomon-io/rashomon/internal/worker/worldsetup"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )

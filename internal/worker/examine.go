@@ -11,11 +11,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/pool"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
-	"github.com/rashomon-io/rashomon/internal/feature/catalog"
-	"github.com/rashomon-io/rashomon/internal/feature/worldsetup"
+	"github.com/rashomon-io/rashomon/internal/worker/catalog"
+	"github.com/rashomon-io/rashomon/internal/worker/pool"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
+	"github.com/rashomon-io/rashomon/internal/worker/worldsetup"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

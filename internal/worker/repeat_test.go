@@ -10,9 +10,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/exact"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // asked names its faults in an order that the manifest does not keep, and leaves most settings open.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/spec"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/exact"
+	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
 // A simulated history depends on more than the trial's settings: on whether each was given or derived, and on every

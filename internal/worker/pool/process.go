@@ -24,7 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/build/gobuild"
-	"github.com/rashomon-io/rashomon/internal/execution/testlog"
+	"github.com/rashomon-io/rashomon/internal/worker/testlog"
 )
 
 const (
