@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/compare"
 	"github.com/rashomon-io/rashomon/internal/campaign/runner"
-	"github.com/rashomon-io/rashomon/internal/feature/mix"
+	"github.com/rashomon-io/rashomon/internal/search/mix"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/workloads"
 )

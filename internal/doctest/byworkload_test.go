@@ -30,7 +30,7 @@ var workloadsAndModels = subject{
 		"internal/formats/jepsen":                             "translates the format that Jepsen has for each model",
 		"internal/formats/load/load.go:parse":                 "knows which guarantee a workload of Jepsen is meant to test",
 		"checker/internal/models/keyvalues/snapshots.go":      "is the checker of two models, and keeps their anomalies apart",
-		"internal/feature/mix/deletes.go:hasOwnMix":           "reads the settings of one workload, which are in its fields",
+		"internal/search/mix/deletes.go:hasOwnMix":            "reads the settings of one workload, which are in its fields",
 		"internal/worker/examine.go":                          "reads and changes such settings too",
 		"internal/worker/worker.go:ChecksPacked":              "must exclude a user's type that embeds the workload, and so shares its row",
 		"internal/analysis/driverrun/driverrun.go:IsUnloaded": "defines the name that the table uses",

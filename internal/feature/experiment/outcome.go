@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
+	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 )
 
 // An Outcome is what has become of one trial.

@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
-	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
+	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 

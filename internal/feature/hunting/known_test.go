@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
+	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
+	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 )
 
 // writeTestPage writes the page of the runs, as a hunt with that profileDir does.

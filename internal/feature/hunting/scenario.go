@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
-	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
+	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 )
 
 const (

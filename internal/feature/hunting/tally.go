@@ -25,11 +25,11 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/feature/systemtest"
-	"github.com/rashomon-io/rashomon/internal/feature/trialloop"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/results/findings"
 	"github.com/rashomon-io/rashomon/internal/results/promises"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 	"github.com/rashomon-io/rashomon/internal/worker/testlog"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
-	"github.com/rashomon-io/rashomon/internal/execution/triggers"
+	"github.com/rashomon-io/rashomon/internal/search/triggers"
 )
 
 // A hunt learns from at least and at most this many of its first trials. Fewer are not worth waiting for.

@@ -5,7 +5,7 @@ import (
 	"regexp"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/internal/execution/triggers"
+	"github.com/rashomon-io/rashomon/internal/search/triggers"
 )
 
 // A triggerSource has the log patterns that faults can wait for.

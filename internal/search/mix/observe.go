@@ -16,9 +16,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
-	"github.com/rashomon-io/rashomon/internal/execution/triggers"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
+	"github.com/rashomon-io/rashomon/internal/search/triggers"
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
 )
 
