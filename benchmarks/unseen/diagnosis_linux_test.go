@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/logtimes"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/diagnose/failedrun"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )

@@ -22,7 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/gocommand"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
-	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/diagnose/failedrun"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/diagnose/failedrun"
 )
 
 // An editor uses the first rule that matches, both to find a source and to set a breakpoint.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/campaign/runner"
+	"github.com/rashomon-io/rashomon/internal/diagnose/shrink"
 	"github.com/rashomon-io/rashomon/internal/feature/hunting"
 	"github.com/rashomon-io/rashomon/internal/results/campaign"
 )

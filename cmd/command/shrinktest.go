@@ -15,9 +15,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/build/rebuild"
-	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/diagnose/failedrun"
+	"github.com/rashomon-io/rashomon/internal/diagnose/shrink"
 	"github.com/rashomon-io/rashomon/reports"
 )
 

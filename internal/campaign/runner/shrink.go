@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
-	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/diagnose/failedrun"
 	"github.com/rashomon-io/rashomon/internal/results/campaign"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
-	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/diagnose/failedrun"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"

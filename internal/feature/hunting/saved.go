@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
-	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/diagnose/failedrun"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"

@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
 	"github.com/rashomon-io/rashomon/internal/describe/typedmodel"
-	"github.com/rashomon-io/rashomon/internal/feature/failedrun"
+	"github.com/rashomon-io/rashomon/internal/diagnose/failedrun"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/search/mix"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/harness/shrink"
+	"github.com/rashomon-io/rashomon/internal/diagnose/shrink"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )

@@ -13,8 +13,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/shrink"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/diagnose/shrink"
 	"github.com/rashomon-io/rashomon/internal/search/mix"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/worker"
