@@ -11,7 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/feature/hunting"
+	"github.com/rashomon-io/rashomon/internal/hunting"
 )
 
 // Compare measures how long each system takes to fail over and to recover. It then runs one trial of each, with the

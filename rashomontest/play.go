@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/describe/scenario"
 	"github.com/rashomon-io/rashomon/internal/describe/typedmodel"
-	"github.com/rashomon-io/rashomon/internal/feature/hunting"
+	"github.com/rashomon-io/rashomon/internal/hunting"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/campaign/runner"
 	"github.com/rashomon-io/rashomon/internal/diagnose/shrink"
-	"github.com/rashomon-io/rashomon/internal/feature/hunting"
+	"github.com/rashomon-io/rashomon/internal/hunting"
 	"github.com/rashomon-io/rashomon/internal/results/campaign"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/internal/feature/hunting"
+	"github.com/rashomon-io/rashomon/internal/hunting"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
