@@ -44,7 +44,7 @@
 //	go run . check runs/latest
 package rashomon
 
-import "github.com/rashomon-io/rashomon/cmd/command"
+import "github.com/rashomon-io/rashomon/internal/command"
 
 // A Command is a command line for a set of targets, workloads and faults. All fields are
 // optional; see [command.Command].

@@ -23,7 +23,7 @@ var mayReadClaims = []string{
 
 	"harness/history/claim.go", "harness/history/survival.go", "internal/formats/load/", "internal/worker/spec/catalog.go", "internal/worker/spec/replay.go",
 	"internal/analysis/claims/workloads.go", "internal/analysis/identity/identity.go", "internal/worker/catalog/exceptions.go",
-	"cmd/command/exceptions.go", "rashomontest/system.go", "targets/", "examples/", "benchmarks/",
+	"internal/command/exceptions.go", "rashomontest/system.go", "targets/", "examples/", "benchmarks/",
 
 	"reports/internal/view/", "reports/internal/comparison/tables.go", "reports/internal/fixture/",
 }

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/cmd/command"
-	"github.com/rashomon-io/rashomon/cmd/textbook"
+	"github.com/rashomon-io/rashomon/cmd/internal/textbook"
+	"github.com/rashomon-io/rashomon/internal/command"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/targets"

@@ -25,7 +25,7 @@ func TestHTTPClientsAndRedirects(t *testing.T) {
 	for name, client := range map[string]string{
 		"guide":   readPage(t, "docs/containers.md").blocks[0].code + dialStore,
 		"example": read("rashomontest/example_test.go") + dialStore,
-		"init":    read("cmd/command/internal/scaffold/templates/client_test.go.tmpl"),
+		"init":    read("internal/command/internal/scaffold/templates/client_test.go.tmpl"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

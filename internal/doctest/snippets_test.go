@@ -52,7 +52,7 @@ func newSnippetChecker(t *testing.T) snippetChecker {
 	}
 	c.paths["rand"], c.paths["testcontainers"] = "math/rand/v2", "github.com/testcontainers/testcontainers-go"
 	// One call for what most snippets import is much faster than one for each package.
-	list, err = goList("-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", "./rashomontest/...", "./cmd/command")
+	list, err = goList("-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", "./rashomontest/...", "./internal/command")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -143,7 +143,7 @@ func TestReleasedCampaignResumesAndMerges(t *testing.T) {
 		Targets: []string{"lww", "raft:reads=any"}, Workloads: []string{"register"}, Nemeses: []string{"partition"}, Worlds: []string{"process"},
 		Trial: spec.Trial{Nodes: 3, Concurrency: 3, Rate: 25, Quiet: 500 * time.Millisecond, Duration: 2 * time.Second, Recovery: 2 * time.Second, Interval: time.Second},
 	}
-	if err := os.CopyFS(options.Dir, os.DirFS("../../../cmd/command/testdata/releases/c37197a/campaign")); err != nil {
+	if err := os.CopyFS(options.Dir, os.DirFS("../../command/testdata/releases/c37197a/campaign")); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"1-lww-register-seed-1", "1-lww-register-seed-2", "2-raft-reads-any-register-seed-1"} { // the fixture omits these

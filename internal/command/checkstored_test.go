@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/cmd/command"
+	"github.com/rashomon-io/rashomon/internal/command"
 )
 
 // checkInPlace checks the run in the current directory, and returns the output as one line. No file may change.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/rashomon-io/rashomon/cmd/command"
+	"github.com/rashomon-io/rashomon/internal/command"
 	"github.com/rashomon-io/rashomon/internal/worker/catalog"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -52,7 +52,7 @@ func TestReference(t *testing.T) {
 				return
 			}
 			if !*updateReference {
-				t.Fatalf("docs/reference/%s is out of date; run: go test ./cmd/command -run TestReference -update\n%s", page, cmp.Diff(old, text))
+				t.Fatalf("docs/reference/%s is out of date; run: go test ./internal/command -run TestReference -update\n%s", page, cmp.Diff(old, text))
 			}
 			write(t, path, text)
 		})

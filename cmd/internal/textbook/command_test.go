@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/cmd/command"
+	"github.com/rashomon-io/rashomon/internal/command"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets"
 )

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/cmd/command/internal/scaffold"
+	"github.com/rashomon-io/rashomon/internal/command/internal/scaffold"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
