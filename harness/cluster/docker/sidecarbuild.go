@@ -41,7 +41,7 @@ func userModule(ctx context.Context) string {
 	if info, known := debug.ReadBuildInfo(); known && info.Main.Path == rebuild.Module {
 		return ""
 	}
-	list := exec.CommandContext(ctx, "go", "list", "-C", rebuild.StartedIn, "-f", "{{if not .DepsErrors}}{{.Dir}}{{end}}", rebuild.Module+"/harness/cluster/internal/agent")
+	list := exec.CommandContext(ctx, "go", "list", "-C", rebuild.StartedIn, "-f", "{{if not .DepsErrors}}{{.Dir}}{{end}}", rebuild.Module+"/harness/cluster/docker/agent")
 	list.Env = append(os.Environ(), "GOPROXY=off", "GOOS=linux", "CGO_ENABLED=0")
 	output, err := list.Output()
 	agentDir := strings.TrimSpace(string(output))

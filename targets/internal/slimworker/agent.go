@@ -2,6 +2,6 @@
 
 package main
 
-import "github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
+import "github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 
-func init() { serveAgent = func() { agent.Serve(nil) } }
+func init() { serveAgent = agent.Main }

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
+	"github.com/rashomon-io/rashomon/harness/cluster/docker/agent"
 )
 
 func main() {
-	agent.Serve(nil)
+	agent.Main()
 	fmt.Fprintln(os.Stderr, "usage: sidecar holder|agent|gate")
 	os.Exit(2)
 }
