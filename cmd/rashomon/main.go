@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon"
-	"github.com/rashomon-io/rashomon/cmd/internal/textbook"
+	"github.com/rashomon-io/rashomon/internal/textbook"
 	"github.com/rashomon-io/rashomon/targets"
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/rashomon-io/rashomon/cmd/internal/textbook"
 	"github.com/rashomon-io/rashomon/internal/command"
+	"github.com/rashomon-io/rashomon/internal/textbook"
 	"github.com/rashomon-io/rashomon/targets"
 )
 

@@ -8,7 +8,7 @@ import (
 )
 
 // The tests of released behaviour are in package command_test, because they import
-// cmd/internal/textbook, which imports this package.
+// internal/textbook, which imports this package.
 
 func RootOf(c Command) *cobra.Command { return c.rootCommand() }
 

@@ -16,10 +16,10 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/cmd/internal/textbook"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/command"
 	"github.com/rashomon-io/rashomon/internal/results/campaign"
+	"github.com/rashomon-io/rashomon/internal/textbook"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rashomon-io/rashomon/cmd/internal/textbook"
 	"github.com/rashomon-io/rashomon/internal/command"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/speed"
+	"github.com/rashomon-io/rashomon/internal/textbook"
 	"github.com/rashomon-io/rashomon/targets"
 )
 
