@@ -68,7 +68,7 @@ func (o Options) open(_ context.Context, c cluster.Cluster, node cluster.Node) (
 		return nil, err
 	}
 	opened := &client{Client: member, options: o, held: map[string]string{}}
-	if o.SerializableReads {
+	if o.serializableReads {
 		opened.reads = []clientv3.OpOption{clientv3.WithSerializable()}
 	}
 	return opened, nil
@@ -284,7 +284,7 @@ func (c *client) Acquire(ctx context.Context, lock string) (token int64, acquire
 		return 0, false, nil
 	}
 	c.held[lock] = mine
-	if c.options.NoFencing {
+	if c.options.noFencing {
 		return 0, true, nil
 	}
 	return answer.Header.Revision, true, nil
@@ -299,7 +299,7 @@ func (c *client) lease(ctx context.Context) (*concurrency.Session, error) {
 			return c.session, nil
 		}
 	}
-	length := DefaultLease
+	length := defaultLease
 	if c.options.Lease != 0 {
 		length = c.options.Lease
 	}

@@ -77,31 +77,31 @@ const (
 // Options are what a user can choose. The zero Options are linearizable, with
 // fencing tokens.
 type Options struct {
-	// SerializableReads lets each member answer reads from its own state.
-	SerializableReads bool
-	// NoFencing hides the locks' fencing tokens.
-	NoFencing bool
-	// NoFsync has members sync nothing, which etcd calls unsafe.
-	NoFsync bool
-	// DefaultTimes are etcd's own: a heartbeat each 100 ms, an election after 1 s
+	// serializableReads lets each member answer reads from its own state.
+	serializableReads bool
+	// noFencing hides the locks' fencing tokens.
+	noFencing bool
+	// noFsync has members sync nothing, which etcd calls unsafe.
+	noFsync bool
+	// defaultTimes are etcd's own: a heartbeat each 100 ms, an election after 1 s
 	// without. Otherwise they are half of that.
-	DefaultTimes bool
+	defaultTimes bool
 	// Lease is after what time without its holder a lock is free, in whole
 	// seconds; 0 means DefaultLease.
 	Lease time.Duration
-	// Version is etcd's, such as "3.5.2"; empty for whatever is in PATH or in the Image.
-	Version string
-	// Upgrade is another version, by which the family upgrade replaces nodes.
-	Upgrade string
-	// HostNames gives members host names in their peer URLs, which the fault newip needs.
-	HostNames bool
-	// Image is the container image; empty for the usual one, or that of the Version.
-	Image string
+	// version is etcd's, such as "3.5.2"; empty for whatever is in PATH or in the Image.
+	version string
+	// upgrade is another version, by which the family upgrade replaces nodes.
+	upgrade string
+	// hostNames gives members host names in their peer URLs, which the fault newip needs.
+	hostNames bool
+	// image is the container image; empty for the usual one, or that of the Version.
+	image string
 }
 
-// DefaultLease is a lock's. etcd's least is 1.5 election time-outs, rounded up to
+// defaultLease is a lock's. etcd's least is 1.5 election time-outs, rounded up to
 // seconds: this with its own, else minLease. It grants no less, whatever is asked for.
-const DefaultLease = 2 * time.Second
+const defaultLease = 2 * time.Second
 
 const (
 	minLease = time.Second
@@ -128,17 +128,17 @@ func ParseOptions(text string) (Options, error) {
 	switch {
 	case err != nil:
 		return Options{}, err
-	case parsed.Version != "" && parsed.Image != "":
-		return Options{}, fmt.Errorf("version=%q cannot be combined with image=, which determines the version", parsed.Version)
-	case parsed.DefaultTimes && parsed.Lease == minLease:
-		return Options{}, fmt.Errorf("lease=%q cannot be combined with timeouts=default: etcd's minimum lease is then %v", minLease, DefaultLease)
+	case parsed.version != "" && parsed.image != "":
+		return Options{}, fmt.Errorf("version=%q cannot be combined with image=, which determines the version", parsed.version)
+	case parsed.defaultTimes && parsed.Lease == minLease:
+		return Options{}, fmt.Errorf("lease=%q cannot be combined with timeouts=default: etcd's minimum lease is then %v", minLease, defaultLease)
 	}
-	return parsed, published.CheckUpgrade(parsed.Version, parsed.Upgrade)
+	return parsed, published.CheckUpgrade(parsed.version, parsed.upgrade)
 }
 
 // upgraded are the options of nodes that run the other version.
 func (o Options) upgraded() Options {
-	o.Version = o.Upgrade
+	o.version = o.upgrade
 	return o
 }
 
@@ -147,15 +147,15 @@ func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
 	return options.List{
-		options.Switch("reads", &o.SerializableReads, "linearizable", "serializable"),
-		options.Switch("fencing", &o.NoFencing, "yes", "no"),
-		options.Switch("unsafe-no-fsync", &o.NoFsync, "false", "true"),
-		options.Switch("timeouts", &o.DefaultTimes, "tuned", "default"),
-		options.Switch("peers", &o.HostNames, "addresses", "names"),
-		options.Duration("lease", &o.Lease, DefaultLease, minLease, maxLease, time.Second),
-		options.Version("version", &o.Version, "3.5", "3.6", "3.7"),
-		options.Version("upgrade", &o.Upgrade, "3.5", "3.6", "3.7"),
-		options.Image(&o.Image),
+		options.Switch("reads", &o.serializableReads, "linearizable", "serializable"),
+		options.Switch("fencing", &o.noFencing, "yes", "no"),
+		options.Switch("unsafe-no-fsync", &o.noFsync, "false", "true"),
+		options.Switch("timeouts", &o.defaultTimes, "tuned", "default"),
+		options.Switch("peers", &o.hostNames, "addresses", "names"),
+		options.Duration("lease", &o.Lease, defaultLease, minLease, maxLease, time.Second),
+		options.Version("version", &o.version, "3.5", "3.6", "3.7"),
+		options.Version("upgrade", &o.upgrade, "3.5", "3.6", "3.7"),
+		options.Image(&o.image),
 	}
 }
 
@@ -163,11 +163,11 @@ func (o *Options) list() options.List {
 func Target(options Options) harness.Target {
 	// A lock on a lease may always have two holders, whatever else holds.
 	claim := history.Claim{CAP: "CP", Expect: []string{string(anomaly.HeldTwice)}}
-	if options.SerializableReads {
+	if options.serializableReads {
 		claim.Expect = append(claim.Expect, string(anomaly.StaleRead))
 		claim.Guarantees = []string{history.LinearizableWrites}
 	}
-	if options.NoFsync { // a member may serve for a while before it reads what a power loss has broken
+	if options.noFsync { // a member may serve for a while before it reads what a power loss has broken
 		claim = history.Claim{CAP: "CP", Expect: slices.Concat(anomaly.OfLostLog(), anomaly.OfIsolation(), []string{string(anomaly.NodeCrashed)})}
 	}
 	all := new(registry)
@@ -177,10 +177,10 @@ func Target(options Options) harness.Target {
 		Claim:       claim,
 		Settings:    options.settings(),
 		Ports:       []string{peerPort},
-		Services:    cluster.Services{HostNames: options.HostNames},
+		Services:    cluster.Services{HostNames: options.hostNames},
 		Program:     all.program(options.program),
-		Install:     server.Install(options.Version, options.Upgrade),
-		Upgrade:     published.Upgrade(options.Version, options.Upgrade, options.upgraded().program),
+		Install:     server.Install(options.version, options.upgrade),
+		Upgrade:     published.Upgrade(options.version, options.upgrade, options.upgraded().program),
 		Ready:       ready,
 		Open:        options.open,
 		Leader:      leader,
@@ -213,15 +213,15 @@ var failedDisk = regexp.MustCompile(`"level":"(panic|fatal)".*(input/output erro
 // about the first cluster, so a restart needs no others.
 func (o Options) program(place cluster.Place) cluster.Program {
 	heartbeat, election := "50", "500"
-	if o.DefaultTimes {
+	if o.defaultTimes {
 		heartbeat, election = "100", "1000"
 	}
-	program := cluster.Program{Path: "etcd", Container: images.Container(image, o.Image)}
-	if o.Version != "" {
-		program = server.Program(place.World, o.Version)
+	program := cluster.Program{Path: "etcd", Container: images.Container(image, o.image)}
+	if o.version != "" {
+		program = server.Program(place.World, o.version)
 	}
 	advertised := place.Listen
-	if o.HostNames {
+	if o.hostNames {
 		advertised = place.Peers[place.Node]
 	}
 	program.Args = append(initialCluster(place),
@@ -238,7 +238,7 @@ func (o Options) program(place cluster.Place) cluster.Program {
 		"--logger", "zap",
 	)
 	program.Args = slices.Concat(program.Args, o.flags(place.Settings), o.corruptionChecks())
-	if o.NoFsync {
+	if o.noFsync {
 		program.Args = append(program.Args, "--unsafe-no-fsync")
 	}
 	return program

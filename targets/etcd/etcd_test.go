@@ -31,12 +31,12 @@ func TestParseOptions(t *testing.T) {
 	for text, want := range map[string]Options{
 		"":                             {},
 		"reads=linearizable,lease=2s":  {},
-		"reads=serializable":           {SerializableReads: true},
-		"fencing=no,lease=3s":          {NoFencing: true, Lease: 3 * time.Second},
-		"timeouts=default,fencing=yes": {DefaultTimes: true},
-		"version=3.5.2":                {Version: "3.5.2"},
-		"version=3.5.2,upgrade=3.6.0":  {Version: "3.5.2", Upgrade: "3.6.0"},
-		"image=localhost:5000/etcd:v3": {Image: "localhost:5000/etcd:v3"},
+		"reads=serializable":           {serializableReads: true},
+		"fencing=no,lease=3s":          {noFencing: true, Lease: 3 * time.Second},
+		"timeouts=default,fencing=yes": {defaultTimes: true},
+		"version=3.5.2":                {version: "3.5.2"},
+		"version=3.5.2,upgrade=3.6.0":  {version: "3.5.2", upgrade: "3.6.0"},
+		"image=localhost:5000/etcd:v3": {image: "localhost:5000/etcd:v3"},
 	} {
 		got, err := ParseOptions(text)
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
@@ -68,7 +68,7 @@ func TestParseOptions(t *testing.T) {
 // Who forgets what was acknowledged shows that in transactions, too.
 func TestClaim(t *testing.T) {
 	for _, noFsync := range []bool{false, true} {
-		claim := Target(Options{NoFsync: noFsync}).Claim
+		claim := Target(Options{noFsync: noFsync}).Claim
 		for _, name := range []anomaly.Name{anomaly.LostCommit, anomaly.GSingle.InRealTime()} {
 			if got := claim.Admits(string(name)); got != noFsync {
 				t.Errorf("unsafe-no-fsync=%t: admits %s: %t", noFsync, name, got)
@@ -120,7 +120,7 @@ func TestConforms(t *testing.T) {
 func TestVersion(t *testing.T) {
 	testtier.Nightly(t, "builds etcd")
 	const version = "3.7.4"
-	trio(t, Options{Version: version, Lease: time.Minute}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
+	trio(t, Options{version: version, Lease: time.Minute}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		member, err := dial(c.Address("n1"))
 		if err != nil {
 			t.Fatal(err)
@@ -138,7 +138,7 @@ func TestVersion(t *testing.T) {
 // others; a new leader is found; what was killed comes back.
 func TestMinority(t *testing.T) {
 	testtier.Nightly(t, "runs more real servers")
-	trio(t, Options{SerializableReads: true}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
+	trio(t, Options{serializableReads: true}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		open := func(options Options, node cluster.Node) *client {
 			opened, err := options.open(t.Context(), c, node)
 			if err != nil {
@@ -167,7 +167,7 @@ func TestMinority(t *testing.T) {
 		if _, _, err := open(Options{}, old).Read(ctx, "x"); err == nil {
 			t.Error("a member that is cut off answered a linearizable read")
 		}
-		if value, _, err := open(Options{SerializableReads: true}, old).Read(t.Context(), "x"); value != 1 || err != nil {
+		if value, _, err := open(Options{serializableReads: true}, old).Read(t.Context(), "x"); value != 1 || err != nil {
 			t.Errorf("serializable read of %d, %v; want the old 1", value, err)
 		}
 		c.Eventually(func(ctx context.Context) error {

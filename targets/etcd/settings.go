@@ -40,7 +40,7 @@ func (t tunable) flagIn(version string) (string, bool) {
 // settings are Target.Settings. The flags differ between releases, so there are none unless the version is known.
 func (o Options) settings() (settings []harness.Setting) {
 	for _, t := range tunables {
-		if _, exists := t.flagIn(o.Version); exists && o.Version != "" {
+		if _, exists := t.flagIn(o.version); exists && o.version != "" {
 			settings = append(settings, harness.Setting{Name: t.name, Values: slices.Concat([]string{unset}, t.values)})
 		}
 	}
@@ -50,7 +50,7 @@ func (o Options) settings() (settings []harness.Setting) {
 // flags returns the arguments for the chosen settings.
 func (o Options) flags(settings map[string]string) (args []string) {
 	for _, t := range tunables {
-		flag, exists := t.flagIn(o.Version)
+		flag, exists := t.flagIn(o.version)
 		if value := settings[t.name]; exists && value != "" && value != unset {
 			args = append(args, flag+"="+value)
 		}
@@ -62,7 +62,7 @@ func (o Options) flags(settings map[string]string) (args []string) {
 // probe, these cover values and old revisions. The checks are experimental before 3.6, and are left off where
 // members may differ in their version or may lose data.
 func (o Options) corruptionChecks() []string {
-	if o.Version == "" || strings.HasPrefix(o.Version, "3.5.") || o.Upgrade != "" || o.NoFsync {
+	if o.version == "" || strings.HasPrefix(o.version, "3.5.") || o.upgrade != "" || o.noFsync {
 		return nil
 	}
 	return []string{"--corrupt-check-time=10s", "--compact-hash-check-time=10s", "--feature-gates=CompactHashCheck=true"}

@@ -35,7 +35,7 @@ const (
 
 // build makes the local equivalent.
 func build(ctx context.Context, engine *client.Client, d Definition, say func(string)) error {
-	if _, err := exec.LookPath("mmdebstrap"); err != nil && len(d.Packages) > 0 {
+	if _, err := exec.LookPath("mmdebstrap"); err != nil && len(d.packages) > 0 {
 		return errors.New("mmdebstrap is not installed; run \"apt-get install mmdebstrap\"")
 	}
 	ctx, end := context.WithTimeoutCause(ctx, buildDeadline, fmt.Errorf("timed out after %v", buildDeadline))
@@ -103,7 +103,7 @@ func discard(ctx context.Context, engine *client.Client, d Definition) error {
 // write writes a tar of the root file system. The lock must be held.
 func (d Definition) write(ctx context.Context, architecture string, into io.Writer, say func(string)) error {
 	if d.server.Name == "" {
-		say("building a local equivalent from the Debian packages " + strings.Join(d.Packages, ", "))
+		say("building a local equivalent from the Debian packages " + strings.Join(d.packages, ", "))
 		return unpack(ctx, d.recipe().Arguments(architecture), into, say)
 	}
 	built, err := d.server.Build(ctx, "linux", architecture, say)

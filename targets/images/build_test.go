@@ -101,7 +101,7 @@ func TestFailedUnpackLeavesNoImage(t *testing.T) {
 	defer engine.Close()
 
 	fakeMmdebstrap(t, `echo not a tar`)
-	d := Definition{Image: "throw-away:1", Packages: []string{"some"}}
+	d := Definition{Image: "throw-away:1", packages: []string{"some"}}
 	if err := build(t.Context(), engine, d, quiet); err == nil || !strings.HasSuffix(err.Error(), "invalid tar header") {
 		t.Errorf("error is %v", err)
 	}
@@ -234,7 +234,7 @@ func fakeMmdebstrap(t *testing.T, script string) string {
 
 // throwAway returns the definition of an image that is removed with the test.
 func throwAway(t *testing.T, engine *client.Client) Definition {
-	d := Definition{Image: "throw-away:1", Packages: []string{t.TempDir()}, Command: []string{"some", "command"}}
+	d := Definition{Image: "throw-away:1", packages: []string{t.TempDir()}, command: []string{"some", "command"}}
 	t.Cleanup(func() {
 		// Most tests want that there is none, and say so themselves.
 		engine.ImageRemove(context.WithoutCancel(t.Context()), d.Local(), client.ImageRemoveOptions{})

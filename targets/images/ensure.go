@@ -41,7 +41,7 @@ var refusals sync.Map // of references to errors
 // one line, with what was tried and what to do.
 func Ensure(ctx context.Context, engine *client.Client, name string, progress io.Writer) (string, error) {
 	d := Definition{Image: name}
-	for _, known := range List() {
+	for _, known := range list() {
 		if known.Image == name {
 			d = known
 		}
@@ -65,7 +65,7 @@ func (d Definition) ensure(ctx context.Context, engine *client.Client, say func(
 	if found, err := present(ctx, engine, d.Image); found || err != nil {
 		return d.Image, err
 	}
-	known := len(d.Packages) > 0 || d.server.Name != ""
+	known := len(d.packages) > 0 || d.server.Name != ""
 	if known {
 		local := d.Local()
 		if found, err := present(ctx, engine, local); found || err != nil {

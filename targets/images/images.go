@@ -41,11 +41,11 @@ import (
 type Definition struct {
 	// Image is the official reference.
 	Image string
-	// Packages are Debian's. Their dependencies, a shell and coreutils come
+	// packages are Debian's. Their dependencies, a shell and coreutils come
 	// with them.
-	Packages []string
-	// Command is the default command; empty if the image has none.
-	Command []string
+	packages []string
+	// command is the default command; empty if the image has none.
+	command []string
 
 	server rebuild.Published // there instead of Packages, and alone
 	base   equivalent.Recipe
@@ -54,23 +54,23 @@ type Definition struct {
 // Published returns the definition of a server's official image. The equivalent has the
 // server's program, which the Go toolchain builds, and nothing else.
 func Published(image string, server rebuild.Published) Definition {
-	return Definition{Image: image, Command: []string{server.Name}, server: server, base: equivalent.Recipe{Instructions: []string{
+	return Definition{Image: image, command: []string{server.Name}, server: server, base: equivalent.Recipe{Instructions: []string{
 		fmt.Sprintf("LABEL io.rashomon.module=%s@v%s", server.Module, server.Version),
 		"ENV PATH=/" + programs,
 	}}}
 }
 
-// List returns all definitions, those of images that Ensure can build.
-func List() []Definition {
+// list returns all definitions, those of images that Ensure can build.
+func list() []Definition {
 	return xslices.Map(equivalent.List(), func(r equivalent.Recipe) Definition {
-		return Definition{Image: r.Image, Packages: r.Packages, Command: r.Command, base: r}
+		return Definition{Image: r.Image, packages: r.Packages, command: r.Command, base: r}
 	})
 }
 
 // recipe applies the exported fields, which the caller may have changed.
 func (d Definition) recipe() equivalent.Recipe {
 	r := d.base
-	r.Image, r.Packages, r.Command = d.Image, d.Packages, d.Command
+	r.Image, r.Packages, r.Command = d.Image, d.packages, d.command
 	return r
 }
 

@@ -80,11 +80,11 @@ func TestEnsureAgain(t *testing.T) {
 func TestLocalChangesWithDefinition(t *testing.T) {
 	valid := regexp.MustCompile(`^rashomon/[a-z0-9-]+:local-[0-9a-f]{8}$`)
 	seen := map[string]bool{}
-	for _, d := range List() {
+	for _, d := range list() {
 		other := d
-		other.Command = []string{"another"}
+		other.command = []string{"another"}
 		more := d
-		more.Packages = append(slices.Clone(d.Packages), "another")
+		more.packages = append(slices.Clone(d.packages), "another")
 		own := d.Local()
 		for _, local := range []string{own, other.Local(), more.Local()} {
 			if !valid.MatchString(local) || seen[local] {
@@ -240,7 +240,7 @@ func realEngine(t *testing.T) *client.Client {
 }
 
 func definition(t *testing.T, image string) Definition {
-	definitions := List()
+	definitions := list()
 	which := slices.IndexFunc(definitions, func(d Definition) bool { return d.Image == image })
 	if which < 0 {
 		t.Fatalf("no definition of %s", image)

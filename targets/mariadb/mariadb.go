@@ -43,16 +43,16 @@ const image = "mariadb:10.11"
 
 // Options are what a user can choose. The zero Options are MariaDB's defaults.
 type Options struct {
-	// Isolation is the level of transactions; the default is repeatable read.
-	Isolation sql.IsolationLevel
-	// Snapshot is innodb_snapshot_isolation.
-	Snapshot bool
-	// ReplicaReads has each node answer transactions that only read.
-	ReplicaReads bool
-	// Galera has every node take writes, which the others certify.
-	Galera bool
-	// Image is the container image, such as that of another version; empty for the usual one.
-	Image string
+	// isolation is the level of transactions; the default is repeatable read.
+	isolation sql.IsolationLevel
+	// snapshot is innodb_snapshot_isolation.
+	snapshot bool
+	// replicaReads has each node answer transactions that only read.
+	replicaReads bool
+	// galera has every node take writes, which the others certify.
+	galera bool
+	// image is the container image, such as that of another version; empty for the usual one.
+	image string
 }
 
 // Choices are examples of what ParseOptions reads, for lists.
@@ -74,31 +74,31 @@ func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
 	return options.List{
-		options.Isolation(&o.Isolation, sql.LevelRepeatableRead,
+		options.Isolation(&o.isolation, sql.LevelRepeatableRead,
 			sql.LevelReadUncommitted, sql.LevelReadCommitted, sql.LevelRepeatableRead, sql.LevelSerializable),
-		options.Switch("innodb_snapshot_isolation", &o.Snapshot, "off", "on"),
-		options.Switch("reads", &o.ReplicaReads, "primary", "replica"),
-		options.Switch("replication", &o.Galera, "asynchronous", "galera"),
-		options.Image(&o.Image),
+		options.Switch("innodb_snapshot_isolation", &o.snapshot, "off", "on"),
+		options.Switch("reads", &o.replicaReads, "primary", "replica"),
+		options.Switch("replication", &o.galera, "asynchronous", "galera"),
+		options.Image(&o.image),
 	}
 }
 
 // claim is argued in the package comment.
 func (o Options) claim() history.Claim {
 	isolation, registers := history.ReadCommitted, history.Linearizable
-	if o.Galera {
+	if o.galera {
 		return history.Claim{CAP: "CP", Guarantees: []string{history.MonotonicReads, isolation}}
 	}
 	switch {
-	case o.Isolation == sql.LevelReadUncommitted:
+	case o.isolation == sql.LevelReadUncommitted:
 		isolation = history.ReadUncommitted
-	case o.ReplicaReads:
-	case o.Isolation == sql.LevelSerializable:
+	case o.replicaReads:
+	case o.isolation == sql.LevelSerializable:
 		isolation = history.Serializable
-	case o.Isolation == sql.LevelDefault && o.Snapshot:
+	case o.isolation == sql.LevelDefault && o.snapshot:
 		isolation = history.SnapshotIsolation
 	}
-	if o.ReplicaReads {
+	if o.replicaReads {
 		registers = history.LinearizableWrites
 	}
 	return history.Claim{CAP: "CP", Guarantees: []string{registers, isolation}}
@@ -116,7 +116,7 @@ func Target(options Options) harness.Target {
 		Open:        options.open,
 		LogPatterns: []*regexp.Regexp{corruption},
 	}
-	if options.Galera {
+	if options.galera {
 		target.Ports = []string{groupPort, missedPort}
 	} else {
 		target.Leader = func(context.Context, cluster.Cluster) (cluster.Node, error) { return primary, nil }
@@ -149,7 +149,7 @@ func (o Options) ready(ctx context.Context, c cluster.Cluster) error {
 		if err := db.QueryRowContext(ctx, members).Scan(&size); err != nil {
 			return fmt.Errorf("query %s: %w", node, err)
 		}
-		if o.Galera && size != len(c.Nodes()) {
+		if o.galera && size != len(c.Nodes()) {
 			return fmt.Errorf("%s reports a cluster size of %d", node, size)
 		}
 	}
@@ -166,7 +166,7 @@ func (o Options) prepare(ctx context.Context, c cluster.Cluster) error {
 	if err := sqltxn.MySQL.Prepare(ctx, db); err != nil {
 		return err
 	}
-	if o.Galera {
+	if o.galera {
 		return shortenTimeouts(ctx, c)
 	}
 	return awaitReplicas(ctx, c, db)
@@ -176,13 +176,13 @@ func (o Options) prepare(ctx context.Context, c cluster.Cluster) error {
 func (o Options) open(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
 	open := func(node cluster.Node) (*sqltxn.Client, error) {
 		db, err := connect(c, c.ClientAddress(node, ""))
-		return sqltxn.New(db, o.Isolation, sqltxn.MySQL), err
+		return sqltxn.New(db, o.isolation, sqltxn.MySQL), err
 	}
-	if o.Galera {
+	if o.galera {
 		return open(node)
 	}
 	client, err := open(primary)
-	if !o.ReplicaReads || node == primary || err != nil {
+	if !o.replicaReads || node == primary || err != nil {
 		return client, err
 	}
 	replica, err := open(node)

@@ -28,8 +28,8 @@ func TestParseOptions(t *testing.T) {
 	for text, want := range map[string]Options{
 		"": {},
 		"isolation=repeatable-read,innodb_snapshot_isolation=off,reads=primary": {},
-		"isolation=serializable,reads=replica,image=mysql:8":                    {Isolation: sql.LevelSerializable, ReplicaReads: true, Image: "mysql:8"},
-		"innodb_snapshot_isolation=on":                                          {Snapshot: true},
+		"isolation=serializable,reads=replica,image=mysql:8":                    {isolation: sql.LevelSerializable, replicaReads: true, image: "mysql:8"},
+		"innodb_snapshot_isolation=on":                                          {snapshot: true},
 	} {
 		got, err := ParseOptions(text)
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
@@ -44,7 +44,7 @@ func TestParseOptions(t *testing.T) {
 // Servers answer what they should, and a replica learns of it.
 func TestReplicas(t *testing.T) {
 	testtier.Nightly(t, "runs MariaDB")
-	target := Target(Options{ReplicaReads: true})
+	target := Target(Options{replicaReads: true})
 	c := nodetest.StartIn(t, dockertest.Containers(t, image), target, 2)
 	c.Conforms(Target(Options{}))
 	learns(t, c, target)
@@ -53,7 +53,7 @@ func TestReplicas(t *testing.T) {
 // Every server of Galera takes writes, and the others learn of them.
 func TestGalera(t *testing.T) {
 	testtier.Nightly(t, "runs MariaDB")
-	target := Target(Options{Galera: true})
+	target := Target(Options{galera: true})
 	c := nodetest.StartIn(t, dockertest.Containers(t, image), target, 3)
 	learns(t, c, target)
 	for _, node := range c.Nodes() {

@@ -78,16 +78,16 @@ func (o Options) program(place cluster.Place) cluster.Program {
 			"--binlog-format=ROW",
 		},
 		Files:     map[string][]byte{},
-		Container: images.Container(image, o.Image),
+		Container: images.Container(image, o.image),
 	}
 	program.Container.Only = true
-	if o.Snapshot {
+	if o.snapshot {
 		program.Args = append(program.Args, "--innodb-snapshot-isolation=ON")
 	} else { // on by default since 11.6, and unknown to old versions
 		program.Args = append(program.Args, "--loose-innodb-snapshot-isolation=OFF")
 	}
 	switch {
-	case o.Galera:
+	case o.galera:
 		join(place, &program)
 	case place.Node != primary:
 		follow(place, &program)

@@ -16,7 +16,7 @@ func TestServerFlags(t *testing.T) {
 	place := cluster.Place{Node: primary, Listen: "127.0.0.1:3306"}
 	for options, flag := range map[Options]string{
 		{}:               "--loose-innodb-snapshot-isolation=OFF",
-		{Snapshot: true}: "--innodb-snapshot-isolation=ON",
+		{snapshot: true}: "--innodb-snapshot-isolation=ON",
 	} {
 		if args := options.program(place).Args; !slices.Contains(args, flag) || !slices.Contains(args, "--sync-binlog=1") {
 			t.Errorf("%+v: %q lacks %s or --sync-binlog=1", options, args[3:], flag)

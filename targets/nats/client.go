@@ -53,7 +53,7 @@ var (
 
 // open is the Target's Open. It does not connect.
 func (o Options) open(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
-	if o.DirectReads {
+	if o.directReads {
 		return &client{address: c.Address(node), get: direct, acks: acknowledgmentsOf(c)}, nil
 	}
 	return &client{address: c.Address(node), get: throughLeader, acks: acknowledgmentsOf(c)}, nil

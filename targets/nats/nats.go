@@ -71,15 +71,15 @@ const (
 // Options are what a user can choose. The zero Options are NATS' defaults, and reads through
 // the leader.
 type Options struct {
-	// AlwaysSync has servers sync each message before they acknowledge it.
-	AlwaysSync bool
-	// DirectReads lets any replica answer reads from its own copy, as NATS' client does for
+	// alwaysSync has servers sync each message before they acknowledge it.
+	alwaysSync bool
+	// directReads lets any replica answer reads from its own copy, as NATS' client does for
 	// buckets.
-	DirectReads bool
+	directReads bool
 	// Version is the servers', such as "2.12.1"; empty for the usual one.
 	Version string
-	// Upgrade is another version, by which the family upgrade replaces nodes.
-	Upgrade string
+	// upgrade is another version, by which the family upgrade replaces nodes.
+	upgrade string
 }
 
 // Choices are examples of what ParseOptions reads, for lists.
@@ -95,7 +95,7 @@ var Choices = []string{"sync_interval=always", "reads=direct", "version=2.12.1",
 func ParseOptions(text string) (Options, error) {
 	parsed, err := options.Parse(text, (*Options).list, Choices)
 	if err == nil {
-		err = published.CheckUpgrade(parsed.Version, parsed.Upgrade)
+		err = published.CheckUpgrade(parsed.Version, parsed.upgrade)
 	}
 	return parsed, err
 }
@@ -105,10 +105,10 @@ func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
 	return options.List{
-		options.Switch("sync_interval", &o.AlwaysSync, "2m", "always"),
-		options.Switch("reads", &o.DirectReads, "leader", "direct"),
+		options.Switch("sync_interval", &o.alwaysSync, "2m", "always"),
+		options.Switch("reads", &o.directReads, "leader", "direct"),
 		options.Version("version", &o.Version, "2"),
-		options.Version("upgrade", &o.Upgrade, "2"),
+		options.Version("upgrade", &o.upgrade, "2"),
 	}
 }
 
@@ -123,8 +123,8 @@ func Target(options Options) harness.Target {
 		Claim:   options.claim(),
 		Ports:   []string{routes},
 		Program: options.program,
-		Install: options.server().Install(options.version(), options.Upgrade),
-		Upgrade: published.Upgrade(options.Version, options.Upgrade, options.upgraded().program),
+		Install: options.server().Install(options.version(), options.upgrade),
+		Upgrade: published.Upgrade(options.Version, options.upgrade, options.upgraded().program),
 		Ready:   ready,
 		Prepare: prepare,
 		Open:    options.open,
@@ -144,7 +144,7 @@ func Target(options Options) harness.Target {
 // claim is argued in the package comment.
 func (o Options) claim() history.Claim {
 	claim := history.Claim{CAP: "CP", Expect: []string{string(anomaly.StaleRead), string(anomaly.OutOfOrder)}}
-	if o.AlwaysSync {
+	if o.alwaysSync {
 		claim.Guarantees = []string{history.LinearizableWrites, history.MonotonicReads, history.MonotonicWrites}
 		return claim
 	}
@@ -159,7 +159,7 @@ func (o Options) version() string { return cmp.Or(o.Version, usualVersion) }
 
 // upgraded are the options of nodes that run the other version.
 func (o Options) upgraded() Options {
-	o.Version = o.Upgrade
+	o.Version = o.upgrade
 	return o
 }
 
@@ -172,7 +172,7 @@ func (o Options) program(place cluster.Place) cluster.Program {
 		}
 	}
 	interval := "2m"
-	if o.AlwaysSync {
+	if o.alwaysSync {
 		interval = "always"
 	}
 	configuration := fmt.Sprintf("server_name: %q\nlisten: %q\njetstream { store_dir: %q, sync_interval: %q }\n", place.Node, place.Listen, place.Data, interval)

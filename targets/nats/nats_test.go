@@ -22,9 +22,9 @@ func TestParseOptions(t *testing.T) {
 	for text, want := range map[string]Options{
 		"":                              {},
 		"sync_interval=2m,reads=leader": {},
-		"sync_interval=always":          {AlwaysSync: true},
-		"reads=direct,version=2.10.22":  {DirectReads: true, Version: "2.10.22"},
-		"version=2.9.25,upgrade=2.12.1": {Version: "2.9.25", Upgrade: "2.12.1"},
+		"sync_interval=always":          {alwaysSync: true},
+		"reads=direct,version=2.10.22":  {directReads: true, Version: "2.10.22"},
+		"version=2.9.25,upgrade=2.12.1": {Version: "2.9.25", upgrade: "2.12.1"},
 	} {
 		got, err := ParseOptions(text)
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
@@ -107,7 +107,7 @@ func trio(t *testing.T, options Options, test func(*testing.T, *nodetest.Cluster
 
 func TestConforms(t *testing.T) {
 	testtier.Nightly(t, "builds and runs NATS")
-	trio(t, Options{AlwaysSync: true}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
+	trio(t, Options{alwaysSync: true}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		c.Conforms(target)
 		c.ProbeSeesWrite(target)
 		c.Elected(target)
@@ -118,7 +118,7 @@ func TestConforms(t *testing.T) {
 // can change nothing.
 func TestMinority(t *testing.T) {
 	testtier.Nightly(t, "builds and runs NATS")
-	trio(t, Options{DirectReads: true}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
+	trio(t, Options{directReads: true}, func(t *testing.T, c *nodetest.Cluster, target harness.Target) {
 		open := func(options Options, node cluster.Node) *client {
 			opened, err := options.open(t.Context(), c, node)
 			if err != nil {
@@ -134,7 +134,7 @@ func TestMinority(t *testing.T) {
 			return err
 		})
 		follower := map[bool]cluster.Node{true: "n2", false: "n1"}[leader == "n1"]
-		old := open(Options{DirectReads: true}, follower)
+		old := open(Options{directReads: true}, follower)
 		reads := func(want int64) func(context.Context) error {
 			return func(ctx context.Context) error {
 				if value, found, err := old.Read(ctx, "x"); err != nil || !found || value != want {

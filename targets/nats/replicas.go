@@ -88,7 +88,7 @@ func leaderOfLongest(copies []streamCopy) (best cluster.Node, err error) {
 
 // probe is Target.Probe. Servers that do not sync may lose messages for good, so they have none.
 func (o Options) probe() harness.Probe {
-	if !o.AlwaysSync {
+	if !o.alwaysSync {
 		return harness.Probe{}
 	}
 	return harness.Probe{Read: lastSequences}

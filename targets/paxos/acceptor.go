@@ -42,7 +42,7 @@ func openAcceptor(disk cluster.Disk, bug Bug) (*acceptor, error) {
 	a.log, err = node.OpenLog(disk, "votes", func(text string) error {
 		a.bytes += len(text)
 		request := strings.Fields(text)
-		if bug == ForgetPromise {
+		if bug == forgetPromise {
 			if request[0] == "prepare" {
 				return nil
 			}

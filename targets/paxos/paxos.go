@@ -64,32 +64,32 @@ const name = "paxos"
 
 // Options are what a user can choose. Without a Bug, each is a correct system.
 type Options struct {
-	// Proposers is how many nodes propose, the first ones by name; 0 means all. The
+	// proposers is how many nodes propose, the first ones by name; 0 means all. The
 	// others send clients to them.
-	Proposers int
-	Backoff   Backoff
+	proposers int
+	backoff   backoff
 	Leader    bool // one of the proposers proposes for all clients
-	Bug       Bug
+	bug       Bug
 }
 
-// Backoff is how long a proposer waits after a round that failed.
-type Backoff string
+// backoff is how long a proposer waits after a round that failed.
+type backoff string
 
 const (
-	Random Backoff = "random" // longer after each, up to maxBackoff
-	None   Backoff = "none"
+	random backoff = "random" // longer after each, up to maxBackoff
+	none   backoff = "none"
 )
 
 // A Bug is planted on purpose: Rashomon's own tests must catch each.
 type Bug string
 
 const (
-	// ForgetPromise has an acceptor forget its promises at a restart. Visible if one is
+	// forgetPromise has an acceptor forget its promises at a restart. Visible if one is
 	// killed while two proposers are between the phases, and soon back.
-	ForgetPromise Bug = "forget-promise"
-	// OwnValue has a proposer change the state that it decided last itself, whatever
+	forgetPromise Bug = "forget-promise"
+	// ownValue has a proposer change the state that it decided last itself, whatever
 	// promises tell it. Visible without faults, once two nodes propose.
-	OwnValue Bug = "own-value"
+	ownValue Bug = "own-value"
 )
 
 // Choices are examples of what ParseOptions reads, for lists.
@@ -106,10 +106,10 @@ func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
 	return options.List{
-		options.Number("proposers", &o.Proposers, 100, "a number of nodes, or 0 for all"),
-		options.Word("backoff", &o.Backoff, Random, Random, None),
+		options.Number("proposers", &o.proposers, 100, "a number of nodes, or 0 for all"),
+		options.Word("backoff", &o.backoff, random, random, none),
 		options.Switch("leader", &o.Leader, "no", "yes"),
-		options.Word("bug", &o.Bug, "", ForgetPromise, OwnValue),
+		options.Word("bug", &o.bug, "", forgetPromise, ownValue),
 	}
 }
 
@@ -125,7 +125,7 @@ func Target(options Options) harness.Target {
 		Open:       line.Open,
 		Moments:    []*regexp.Regexp{regexp.MustCompile(`prepared`)},
 	}
-	if options.Proposers == 0 && options.Backoff != None { // otherwise a quorum may lack a proposer, or they duel
+	if options.proposers == 0 && options.backoff != none { // otherwise a quorum may lack a proposer, or they duel
 		target.Claim.Available = history.WithMajority
 	}
 	if options.Leader {

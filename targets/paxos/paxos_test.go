@@ -128,7 +128,7 @@ func TestOptions(t *testing.T) {
 // All workloads are served, by each node of a cluster.
 func TestConforms(t *testing.T) {
 	t.Parallel()
-	for _, options := range []Options{{}, {Proposers: 2, Leader: true}} {
+	for _, options := range []Options{{}, {proposers: 2, Leader: true}} {
 		t.Run(options.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				target := Target(options)
@@ -152,11 +152,11 @@ func TestConforms(t *testing.T) {
 func TestTrial(t *testing.T) {
 	testtier.RealTime(t, "runs trials among processes")
 	t.Parallel()
-	for bug, want := range map[Bug]checker.Verdict{"": checker.Valid, OwnValue: checker.Invalid} {
+	for bug, want := range map[Bug]checker.Verdict{"": checker.Valid, ownValue: checker.Invalid} {
 		t.Run(string(bug), func(t *testing.T) {
 			t.Parallel()
 			_, result := nodetest.Run(t, harness.Trial{
-				Target: Target(Options{Bug: bug}), World: process.World(), Workload: workloads.Register{}, Nodes: 3, Timeout: 5 * time.Second,
+				Target: Target(Options{bug: bug}), World: process.World(), Workload: workloads.Register{}, Nodes: 3, Timeout: 5 * time.Second,
 				Quiet: 300 * time.Millisecond, Operations: 500, Duration: time.Minute, Recovery: 300 * time.Millisecond,
 			})
 			if result.Verdict != want {

@@ -105,7 +105,7 @@ func (p *proposer) prepare(ctx context.Context, key string, r *register) (ballot
 			highest, text = accepted[0], promise[2]
 		}
 	}
-	if p.options.Bug == OwnValue {
+	if p.options.bug == ownValue {
 		return ballot, r.decided, promises != nil
 	}
 	err := json.Unmarshal([]byte(text), &found)
@@ -145,7 +145,7 @@ func (p *proposer) ask(ctx context.Context, r *register, ballot int64, request s
 // backOff gives way to others after a round that failed, for some of the time that rounds
 // take.
 func (p *proposer) backOff(rounds int, took time.Duration) {
-	if p.options.Backoff != None {
+	if p.options.backoff != none {
 		time.Sleep(rand.N(min(max(took, time.Millisecond)<<min(rounds, 5), maxBackoff)))
 	}
 }

@@ -33,7 +33,7 @@ func run(ctx context.Context, listener net.Listener, e cluster.Env, chosen strin
 	if err != nil {
 		return err
 	}
-	acceptor, err := openAcceptor(e.Disk, options.Bug)
+	acceptor, err := openAcceptor(e.Disk, options.bug)
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func (s server) reply(ctx context.Context, request []string) string {
 // priests in the Chamber ("The Part-Time Parliament", 2.4).
 func (s server) delegate() (node cluster.Node, present int) {
 	proposers := slices.Clone(s.nodes)
-	if n := s.options.Proposers; 0 < n && n < len(s.nodes) {
+	if n := s.options.proposers; 0 < n && n < len(s.nodes) {
 		proposers = proposers[:n]
 	}
 	proposers = slices.DeleteFunc(proposers, func(node cluster.Node) bool {

@@ -97,9 +97,9 @@ func crash(stage harness.Stage, nodes []cluster.Node, while func()) error {
 
 func TestStorm(t *testing.T) {
 	testtier.RealTime(t, "injects faults in real time")
-	for _, options := range []Options{{}, {Backoff: None}, {Leader: true}, {Proposers: 2}, {Leader: true, Proposers: 3}} {
+	for _, options := range []Options{{}, {backoff: none}, {Leader: true}, {proposers: 2}, {Leader: true, proposers: 3}} {
 		t.Run(options.String(), func(t *testing.T) {
-			if options.Proposers > 0 || options.Backoff == None {
+			if options.proposers > 0 || options.backoff == none {
 				testtier.Nightly(t, "repeats the trial with other options")
 			}
 			t.Parallel()
@@ -139,12 +139,12 @@ func ambush(ctx context.Context, stage harness.Stage) error {
 func TestForgottenPromise(t *testing.T) {
 	testtier.RealTime(t, "injects faults in real time")
 	t.Parallel()
-	if result := rage(t, Options{Proposers: 2}, 3, ambush); result.Verdict != checker.Valid {
+	if result := rage(t, Options{proposers: 2}, 3, ambush); result.Verdict != checker.Valid {
 		t.Error(result.Violations)
 	}
 	const storms = 30
 	for range storms {
-		if result := rage(t, Options{Proposers: 2, Bug: ForgetPromise}, 3, ambush); result.Verdict == checker.Invalid {
+		if result := rage(t, Options{proposers: 2, bug: forgetPromise}, 3, ambush); result.Verdict == checker.Invalid {
 			t.Log(result.Violations[0].Sentence)
 			return
 		}
@@ -155,7 +155,7 @@ func TestForgottenPromise(t *testing.T) {
 func TestOwnValue(t *testing.T) {
 	t.Parallel()
 	calm := func(ctx context.Context, _ harness.Stage) error { <-ctx.Done(); return nil }
-	if result := rage(t, Options{Bug: OwnValue}, 3, calm); result.Verdict != checker.Invalid {
+	if result := rage(t, Options{bug: ownValue}, 3, calm); result.Verdict != checker.Invalid {
 		t.Errorf("%s %s", result.Verdict, result.Reason)
 	}
 }

@@ -87,11 +87,11 @@ func (s *standoff) Play(ctx context.Context, stage harness.Stage) error {
 func TestStandoff(t *testing.T) {
 	testtier.Full(t, "simulates trials")
 	t.Parallel()
-	for bug, want := range map[Bug]checker.Verdict{"": checker.Valid, ForgetPromise: checker.Invalid} {
+	for bug, want := range map[Bug]checker.Verdict{"": checker.Valid, forgetPromise: checker.Invalid} {
 		t.Run(string(bug), func(t *testing.T) {
 			t.Parallel()
 			trial := harness.Trial{
-				Target: Target(Options{Proposers: 2, Bug: bug}), World: sim.World(), Workload: workloads.Set{}, Nemesis: &standoff{}, Nodes: 3, Timeout: time.Second,
+				Target: Target(Options{proposers: 2, bug: bug}), World: sim.World(), Workload: workloads.Set{}, Nemesis: &standoff{}, Nodes: 3, Timeout: time.Second,
 				Quiet: 300 * time.Millisecond, Duration: 20 * time.Second, Recovery: 300 * time.Millisecond,
 			}
 			var result checker.Result

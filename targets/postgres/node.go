@@ -52,7 +52,7 @@ func (o Options) program(place cluster.Place) cluster.Program {
 	host, port, _ := net.SplitHostPort(place.Listen)
 	settings := o.settings()
 	settings["listen_addresses"], settings["port"] = host, port
-	if o.Synchronous && place.Node == first && len(place.Peers) > 1 {
+	if o.synchronous && place.Node == first && len(place.Peers) > 1 {
 		settings["synchronous_standby_names"] = "ANY 1 (*)"
 	}
 	var configuration strings.Builder
@@ -75,7 +75,7 @@ func (o Options) node(place cluster.Place, usual, script string) cluster.Program
 		Path:      "sh",
 		Args:      []string{place.Data + "/start", place.Data},
 		Files:     map[string][]byte{"start": []byte(script)},
-		Container: images.Container(usual, o.Image),
+		Container: images.Container(usual, o.image),
 	}
 	program.Container.Only = true
 	return program
@@ -100,7 +100,7 @@ func (o Options) settings() map[string]string {
 		"wal_retrieve_retry_interval": "200ms",
 		"wal_keep_size":               "256MB", // or the base backup of one standby may remove what another still needs
 	}
-	if o.Synchronous {
+	if o.synchronous {
 		settings["synchronous_commit"] = "remote_apply"
 	}
 	return settings

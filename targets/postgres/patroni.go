@@ -68,7 +68,7 @@ func (o Options) patroni(place cluster.Place) object {
 				"ttl":              7,
 				"loop_wait":        1,
 				"retry_timeout":    3,
-				"synchronous_mode": o.Synchronous,
+				"synchronous_mode": o.synchronous,
 				"postgresql":       object{"use_pg_rewind": true, "parameters": o.settings()},
 			},
 			"initdb": []any{"no-sync", object{"encoding": "UTF8"}, object{"locale": "C"}, object{"auth": "trust"}},

@@ -62,16 +62,16 @@ const image = "postgres:15"
 
 // Options are what a user can choose. The zero Options are PostgreSQL's defaults.
 type Options struct {
-	// Isolation is the level of transactions; the default is read committed.
-	Isolation sql.IsolationLevel
-	// StandbyReads has each node answer transactions that only read.
-	StandbyReads bool
-	// Synchronous has the primary acknowledge what a standby has applied.
-	Synchronous bool
+	// isolation is the level of transactions; the default is read committed.
+	isolation sql.IsolationLevel
+	// standbyReads has each node answer transactions that only read.
+	standbyReads bool
+	// synchronous has the primary acknowledge what a standby has applied.
+	synchronous bool
 	// Patroni has a standby take the place of a primary that is gone.
 	Patroni bool
-	// Image is the container image, such as that of another version; empty for the usual one.
-	Image string
+	// image is the container image, such as that of another version; empty for the usual one.
+	image string
 }
 
 // Choices are examples of what ParseOptions reads, for lists.
@@ -93,11 +93,11 @@ func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
 	return options.List{
-		options.Isolation(&o.Isolation, sql.LevelReadCommitted, sql.LevelReadCommitted, sql.LevelRepeatableRead, sql.LevelSerializable),
-		options.Switch("reads", &o.StandbyReads, "primary", "standby"),
-		options.Switch("synchronous", &o.Synchronous, "no", "yes"),
+		options.Isolation(&o.isolation, sql.LevelReadCommitted, sql.LevelReadCommitted, sql.LevelRepeatableRead, sql.LevelSerializable),
+		options.Switch("reads", &o.standbyReads, "primary", "standby"),
+		options.Switch("synchronous", &o.synchronous, "no", "yes"),
 		options.Switch("failover", &o.Patroni, "none", "patroni"),
-		options.Image(&o.Image),
+		options.Image(&o.image),
 	}
 }
 
@@ -105,10 +105,10 @@ func (o *Options) list() options.List {
 func (o Options) claim() history.Claim {
 	if o.Patroni {
 		claim := history.Claim{CAP: "AP", Expect: slices.Concat(anomaly.OfIsolation(), anomaly.OfLoss())}
-		if o.Synchronous {
+		if o.synchronous {
 			claim.CAP = "CP"
 			claim.Expect = slices.DeleteFunc(claim.Expect, func(name string) bool { return name == string(anomaly.LostCommit) })
-		} else if !o.StandbyReads {
+		} else if !o.standbyReads {
 			o.Patroni = false
 			claim.Guarantees = o.claim().Guarantees
 			claim.Guarantees[0] = history.LinearizableWhenHealthy
@@ -117,16 +117,16 @@ func (o Options) claim() history.Claim {
 	}
 	claim := history.Claim{CAP: "CP", Guarantees: []string{history.Linearizable}}
 	switch {
-	case o.Isolation == sql.LevelDefault:
+	case o.isolation == sql.LevelDefault:
 		claim.Guarantees = append(claim.Guarantees, history.ReadCommitted)
-	case o.StandbyReads:
+	case o.standbyReads:
 		claim.Guarantees = append(claim.Guarantees, history.ReadAtomic)
-	case o.Isolation == sql.LevelRepeatableRead:
+	case o.isolation == sql.LevelRepeatableRead:
 		claim.Guarantees = append(claim.Guarantees, history.StrongSnapshot)
 	default:
 		claim.Guarantees = append(claim.Guarantees, history.Serializable, history.StrongSnapshot)
 	}
-	if o.StandbyReads {
+	if o.standbyReads {
 		claim.Guarantees[0] = history.LinearizableWrites
 	}
 	return claim
@@ -205,7 +205,7 @@ func (o Options) ready(ctx context.Context, c cluster.Cluster) error {
 		return fmt.Errorf("query %s: %w", leader, err)
 	}
 	standbys := len(c.Nodes()) - 1
-	if following != standbys || o.Synchronous && synchronous == 0 && standbys > 0 {
+	if following != standbys || o.synchronous && synchronous == 0 && standbys > 0 {
 		return fmt.Errorf("%d of %d standbys are streaming from the primary, %d synchronously", following, standbys, synchronous)
 	}
 	return nil
@@ -248,10 +248,10 @@ func (o Options) open(_ context.Context, c cluster.Cluster, node cluster.Node) (
 		nodes = slices.Concat(c.Nodes()[own:], c.Nodes()[:own])
 	}
 	addresses := xslices.Map(nodes, func(node cluster.Node) string { return c.ClientAddress(node, "") })
-	client := sqltxn.New(connect(c, addresses...), o.Isolation, sqltxn.PostgreSQL)
-	if !o.StandbyReads {
+	client := sqltxn.New(connect(c, addresses...), o.isolation, sqltxn.PostgreSQL)
+	if !o.standbyReads {
 		return client, nil
 	}
-	level := min(o.Isolation, sql.LevelRepeatableRead) // a standby refuses to be serializable
+	level := min(o.isolation, sql.LevelRepeatableRead) // a standby refuses to be serializable
 	return sqltxn.Apart(client, sqltxn.New(connect(c, c.ClientAddress(node, "")), level, sqltxn.PostgreSQL)), nil
 }

@@ -23,9 +23,9 @@ func TestParseOptions(t *testing.T) {
 	for text, want := range map[string]Options{
 		"": {},
 		"isolation=read-committed,reads=primary,synchronous=no": {},
-		"isolation=serializable,reads=standby,synchronous=yes":  {Isolation: sql.LevelSerializable, StandbyReads: true, Synchronous: true},
+		"isolation=serializable,reads=standby,synchronous=yes":  {isolation: sql.LevelSerializable, standbyReads: true, synchronous: true},
 		"failover=patroni": {Patroni: true},
-		"isolation=repeatable-read,image=elsewhere/postgres:17.4": {Isolation: sql.LevelRepeatableRead, Image: "elsewhere/postgres:17.4"},
+		"isolation=repeatable-read,image=elsewhere/postgres:17.4": {isolation: sql.LevelRepeatableRead, image: "elsewhere/postgres:17.4"},
 	} {
 		got, err := ParseOptions(text)
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
@@ -40,7 +40,7 @@ func TestParseOptions(t *testing.T) {
 // A primary and a standby answer what they should.
 func TestServers(t *testing.T) {
 	testtier.Nightly(t, "runs PostgreSQL")
-	target := Target(Options{Isolation: sql.LevelSerializable, Synchronous: true, StandbyReads: true})
+	target := Target(Options{isolation: sql.LevelSerializable, synchronous: true, standbyReads: true})
 	c := nodetest.StartIn(t, dockertest.Containers(t, image), target, 2)
 	c.Conforms(target)
 	// Servers are another user's, and are paused before their data are copied, whatever the faults.
@@ -59,10 +59,10 @@ func TestPatroni(t *testing.T) {
 // Snapshots allow write skew, and no more.
 func TestRepeatableRead(t *testing.T) {
 	testtier.Nightly(t, "runs PostgreSQL")
-	dockertest.Admits(t, image, Target(Options{Isolation: sql.LevelRepeatableRead}), "write-skew", anomaly.G2Item)
+	dockertest.Admits(t, image, Target(Options{isolation: sql.LevelRepeatableRead}), "write-skew", anomaly.G2Item)
 }
 
 func TestSerializable(t *testing.T) {
 	testtier.Nightly(t, "runs PostgreSQL")
-	dockertest.Admits(t, image, Target(Options{Isolation: sql.LevelSerializable}), "write-skew", "")
+	dockertest.Admits(t, image, Target(Options{isolation: sql.LevelSerializable}), "write-skew", "")
 }

@@ -38,7 +38,7 @@ func TestVirtualHostCreatedDuringBoot(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 
-	options := Options{Quorum: true}
+	options := Options{quorum: true}
 	target := Target(options)
 	fromFile := regexp.MustCompile(`load_definitions = .*`)
 	fromServer := []byte("definitions.import_backend = https\ndefinitions.https.url = " + server.URL)

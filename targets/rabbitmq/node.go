@@ -62,11 +62,11 @@ const tickTime = 4
 func (o Options) program(place cluster.Place) cluster.Program {
 	host, port, _ := net.SplitHostPort(place.Ports[distribution].Listen)
 	flags := fmt.Sprintf("-pa %s -start_epmd false -kernel inet_dist_use_interface %s", place.Data, term(host))
-	if !o.DefaultTimes {
+	if !o.defaultTimes {
 		flags += fmt.Sprintf(" -kernel net_ticktime %d", tickTime)
 	}
 	policies := mirroring
-	if o.Quorum {
+	if o.quorum {
 		policies = ""
 	}
 	return cluster.Program{
@@ -87,7 +87,7 @@ func (o Options) program(place cluster.Place) cluster.Program {
 			"definitions.json": fmt.Appendf(nil, definitions, policies),
 			"erl_epmd.erl":     []byte(epmd + addresses(place)),
 		},
-		Container: images.Container(image, o.Image),
+		Container: images.Container(image, o.image),
 	}
 }
 
@@ -106,8 +106,8 @@ func (o Options) configuration(place cluster.Place) string {
 	for i, node := range slices.Sorted(maps.Keys(place.Public)) {
 		lines = append(lines, fmt.Sprintf("cluster_formation.classic_config.nodes.%d = %s", i+1, name(node)))
 	}
-	if o.Partitions != "" {
-		lines = append(lines, "cluster_partition_handling = "+o.Partitions)
+	if o.partitions != "" {
+		lines = append(lines, "cluster_partition_handling = "+o.partitions)
 	}
 	return strings.Join(lines, "\n") + "\n"
 }

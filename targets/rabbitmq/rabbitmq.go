@@ -52,15 +52,15 @@ const (
 // Options are what a user can choose. The zero Options are RabbitMQ's defaults, with mirrors, but
 // for its times.
 type Options struct {
-	// Quorum has queues replicated by Raft.
-	Quorum bool
-	// Partitions is cluster_partition_handling: "ignore", "pause_minority" or "autoheal".
-	Partitions string
-	// DefaultTimes are RabbitMQ's own: a node is down after a minute. Otherwise they are tuned to
+	// quorum has queues replicated by Raft.
+	quorum bool
+	// partitions is cluster_partition_handling: "ignore", "pause_minority" or "autoheal".
+	partitions string
+	// defaultTimes are RabbitMQ's own: a node is down after a minute. Otherwise they are tuned to
 	// trials of seconds.
-	DefaultTimes bool
-	// Image is the container image, such as that of another version; empty for the usual one.
-	Image string
+	defaultTimes bool
+	// image is the container image, such as that of another version; empty for the usual one.
+	image string
 }
 
 // Choices are examples of what ParseOptions reads, for lists.
@@ -81,10 +81,10 @@ func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
 	return options.List{
-		options.Switch("queues", &o.Quorum, "mirrored", "quorum"),
-		options.Word("cluster_partition_handling", &o.Partitions, "ignore", "ignore", "pause_minority", "autoheal"),
-		options.Switch("timeouts", &o.DefaultTimes, "tuned", "default"),
-		options.Image(&o.Image),
+		options.Switch("queues", &o.quorum, "mirrored", "quorum"),
+		options.Word("cluster_partition_handling", &o.partitions, "ignore", "ignore", "pause_minority", "autoheal"),
+		options.Switch("timeouts", &o.defaultTimes, "tuned", "default"),
+		options.Image(&o.image),
 	}
 }
 
@@ -103,13 +103,13 @@ func Target(options Options) harness.Target {
 
 // claim is argued in the package comment.
 func (o Options) claim() history.Claim {
-	if o.Quorum {
+	if o.quorum {
 		return history.Claim{CAP: "CP", Expect: []string{string(anomaly.HeldTwice)}}
 	}
 	claim := history.Claim{CAP: "AP", Expect: []string{
 		string(anomaly.LostCommit), string(anomaly.OutOfOrder), string(anomaly.DequeuedTwice), string(anomaly.HeldTwice),
 	}}
-	if o.Partitions == "autoheal" { // the other policies can leave queues split or unavailable
+	if o.partitions == "autoheal" { // the other policies can leave queues split or unavailable
 		claim.Workloads = map[string]history.WorkloadClaim{"queue": {Expect: claim.Expect, Guarantees: []string{history.LinearizableWhenHealthy}}}
 	}
 	return claim
@@ -148,7 +148,7 @@ func (c *client) arguments() amqp.Table { return c.queueArguments(c.cluster) }
 
 // queueArguments are those of all queues in the cluster.
 func (o Options) queueArguments(c cluster.Cluster) amqp.Table {
-	if o.Quorum {
+	if o.quorum {
 		return amqp.Table{
 			amqp.QueueTypeArg: amqp.QueueTypeQuorum,
 			// By default a queue is on three nodes, so a minority of a larger cluster can hold its majority.

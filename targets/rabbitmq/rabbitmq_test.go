@@ -18,10 +18,10 @@ import (
 func TestParseOptions(t *testing.T) {
 	for text, want := range map[string]Options{
 		"": {},
-		"queues=mirrored,cluster_partition_handling=ignore": {Partitions: "ignore"},
-		"queues=quorum,timeouts=default":                    {Quorum: true, DefaultTimes: true},
-		"cluster_partition_handling=autoheal":               {Partitions: "autoheal"},
-		"image=rabbitmq:3.13":                               {Image: "rabbitmq:3.13"},
+		"queues=mirrored,cluster_partition_handling=ignore": {partitions: "ignore"},
+		"queues=quorum,timeouts=default":                    {quorum: true, defaultTimes: true},
+		"cluster_partition_handling=autoheal":               {partitions: "autoheal"},
+		"image=rabbitmq:3.13":                               {image: "rabbitmq:3.13"},
 	} {
 		got, err := ParseOptions(text)
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
@@ -70,7 +70,7 @@ func TestQueues(t *testing.T) {
 	testtier.Nightly(t, "runs RabbitMQ")
 	t.Parallel()
 	nodetest.Installed(t, []string{"/usr/lib/rabbitmq/bin/rabbitmq-server"})
-	quorum, mirrored := Target(Options{Quorum: true}), Target(Options{})
+	quorum, mirrored := Target(Options{quorum: true}), Target(Options{})
 	c := nodetest.StartIn(t, process.World(), mirrored, 3, cluster.CutFault)
 	c.Conforms(quorum)
 	through := func(node cluster.Node) *client {

@@ -26,33 +26,33 @@ const (
 	// a read right after the acknowledgement can come before the commit.
 	AckBeforeCommit Bug = "ack-before-commit"
 
-	// NoFsync does not wait until entries of the log are durable. Term and vote are.
+	// noFsync does not wait until entries of the log are durable. Term and vote are.
 	//
 	// Visible when all nodes, or a majority, lose power at one time: an entry survives as
 	// long as one living node that can win the election has it. A mere SIGKILL leaves what
 	// was written.
-	NoFsync Bug = "no-fsync"
+	noFsync Bug = "no-fsync"
 
-	// StaleFollower lets a follower that has lost its leader answer reads from
+	// staleFollower lets a follower that has lost its leader answer reads from
 	// its own state, so as to be more available.
 	//
 	// Visible in any partition that cuts a minority off, for as long as it
 	// lasts, to clients of the minority's nodes.
-	StaleFollower Bug = "stale-follower"
+	staleFollower Bug = "stale-follower"
 
-	// BlindCAS swaps without looking at what is there.
+	// blindCAS swaps without looking at what is there.
 	//
 	// Visible without faults, once two clients compare-and-set one key.
-	BlindCAS Bug = "blind-cas"
+	blindCAS Bug = "blind-cas"
 
-	// ShortSnapshot leaves the last command out of each snapshot.
+	// shortSnapshot leaves the last command out of each snapshot.
 	//
 	// Visible when a node leads that has restored a snapshot: after all nodes
 	// were killed and restarted, or when one that was killed or cut off for
 	// more than fifty writes has been sent the leader's, and then leads. A register
 	// that is written again after the snapshot hides the loss, so use sets, or
 	// many keys that are written seldom.
-	ShortSnapshot Bug = "short-snapshot"
+	shortSnapshot Bug = "short-snapshot"
 
 	// DoubleApply retries: a leader that waits longer than retryCommit for a
 	// commit proposes the command again, and answers what the last attempt
@@ -66,12 +66,12 @@ const (
 	// a counter counts every copy.)
 	DoubleApply Bug = "double-apply"
 
-	// EarlyReads answers what a transaction reads from what the leader holds before the
+	// earlyReads answers what a transaction reads from what the leader holds before the
 	// transaction is in the log.
 	//
 	// Visible without faults, once two clients' transactions change what the other reads: as lost
 	// updates and write skew.
-	EarlyReads Bug = "early-reads"
+	earlyReads Bug = "early-reads"
 
 	// KeepTail lets a follower keep what conflicts with its leader's log, and append the
 	// leader's later entries to that.
@@ -94,16 +94,16 @@ const (
 	// leader lacks something that was acknowledged, and nobody overwrites that.
 	Boast Bug = "boast"
 
-	// Bootstrap has each node that joins found a cluster of its own first, and lead it, as a Consul
+	// bootstrap has each node that joins found a cluster of its own first, and lead it, as a Consul
 	// server does that is told to bootstrap where there is a cluster already.
 	//
 	// Visible when a node joins: in the nodes' logs at once, as two lead one term; and to
 	// clients if the new node agrees with itself that it has joined.
-	Bootstrap Bug = "bootstrap"
+	bootstrap Bug = "bootstrap"
 )
 
-// Bugs lists them all.
-var Bugs = append([]Bug{AckBeforeCommit, NoFsync, StaleFollower, BlindCAS, ShortSnapshot, DoubleApply, EarlyReads, KeepTail, Rewrite, Boast, Bootstrap, LossyStop, LossyTransfer}, kvBugs...)
+// bugs lists them all.
+var bugs = append([]Bug{AckBeforeCommit, noFsync, staleFollower, blindCAS, shortSnapshot, DoubleApply, earlyReads, KeepTail, Rewrite, Boast, bootstrap, lossyStop, lossyTransfer}, kvBugs...)
 
 // plant gives the disk those bugs that are of the log alone. What it returns is to be told
 // of the member that uses the disk.
@@ -117,9 +117,9 @@ func plant(bug Bug, disk *consensus.Disk) (joined func(*consensus.Member)) {
 		return log.member.Store
 	case Boast:
 		disk.Boast = true
-	case NoFsync:
+	case noFsync:
 		disk.Lazy = true
-	case Bootstrap:
+	case bootstrap:
 		disk.Bootstraps = true
 	}
 	return func(*consensus.Member) {}

@@ -74,7 +74,7 @@ func (s *store) expiries() (commands []string) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, key := range slices.Sorted(maps.Keys(s.keys.Leases)) {
-		if s.keys.isDue(key) && s.bug != LazyExpiry {
+		if s.keys.isDue(key) && s.bug != lazyExpiry {
 			commands = append(commands, expireVerb+" "+key+" "+strconv.Itoa(s.keys.Leases[key].Renewals))
 		}
 	}

@@ -115,7 +115,7 @@ func (k *keyspace) run(steps []kv.Step) (results []kv.Result, revision int64) {
 			delete(k.Leases, step.Key)
 		}
 	}
-	if revision != k.Revision && (k.bug != FreeDeletes || steps[0].Kind != kv.Delete) {
+	if revision != k.Revision && (k.bug != freeDeletes || steps[0].Kind != kv.Delete) {
 		k.Revision = revision
 	}
 	if n := len(k.Changes); n >= 2*keptChanges {
@@ -146,7 +146,7 @@ func (k *keyspace) read(q kv.Query) (result kv.Result) {
 		applyChanges(entries, k.Changes[:k.firstChange(q.Revision+1)]...)
 	}
 	for key, e := range entries {
-		if kvop.Matches(q, key) && (k.bug != LazyExpiry || !k.isDue(key)) {
+		if kvop.Matches(q, key) && (k.bug != lazyExpiry || !k.isDue(key)) {
 			result.Entries = append(result.Entries, e)
 		}
 	}
@@ -156,7 +156,7 @@ func (k *keyspace) read(q kv.Query) (result kv.Result) {
 		result.Entries = nil
 	} else if q.Limit != 0 && q.Limit < result.Count {
 		result.Entries = result.Entries[:q.Limit]
-		if k.bug == LimitedCount {
+		if k.bug == limitedCount {
 			result.Count = q.Limit
 		}
 	}

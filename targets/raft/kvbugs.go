@@ -10,41 +10,41 @@ import (
 
 // The bugs that the kv, watch and lease workloads expose. "rashomon list raft" says which faults they need.
 const (
-	LimitedCount Bug = "limited-count" // a range is counted after its limit is applied
-	FreeDeletes  Bug = "free-deletes"  // a delete does not advance the revision counter
-	LostRevision Bug = "lost-revision" // a restore resets the counter to the compacted revision
-	PagedRange   Bug = "paged-range"   // a range is read in two pages, each from the latest state
+	limitedCount Bug = "limited-count" // a range is counted after its limit is applied
+	freeDeletes  Bug = "free-deletes"  // a delete does not advance the revision counter
+	lostRevision Bug = "lost-revision" // a restore resets the counter to the compacted revision
+	pagedRange   Bug = "paged-range"   // a range is read in two pages, each from the latest state
 
-	RestoreSkipsEvents  Bug = "restore-skips-events"  // watches continue after a restored snapshot
-	RestoreDropsWatches Bug = "restore-drops-watches" // watches keep listening to the state that a restore has replaced
-	OverlappingBatches  Bug = "overlapping-batches"   // a full batch's last revision also starts the next
-	BatchByKey          Bug = "batch-by-key"          // a batch is sorted by key
-	NewestFirst         Bug = "newest-first"          // a batch is in reverse order
-	SplitBatches        Bug = "split-batches"         // a batch is cut at its size limit, even within a transaction
-	BroadcastDeletes    Bug = "broadcast-deletes"     // deletes go to all watches
-	FutureIsNow         Bug = "future-is-now"         // a watch of a future revision starts at once
-	EagerProgress       Bug = "eager-progress"        // a watch that is catching up reports the store's revision as progress
+	restoreSkipsEvents  Bug = "restore-skips-events"  // watches continue after a restored snapshot
+	restoreDropsWatches Bug = "restore-drops-watches" // watches keep listening to the state that a restore has replaced
+	overlappingBatches  Bug = "overlapping-batches"   // a full batch's last revision also starts the next
+	batchByKey          Bug = "batch-by-key"          // a batch is sorted by key
+	newestFirst         Bug = "newest-first"          // a batch is in reverse order
+	splitBatches        Bug = "split-batches"         // a batch is cut at its size limit, even within a transaction
+	broadcastDeletes    Bug = "broadcast-deletes"     // deletes go to all watches
+	futureIsNow         Bug = "future-is-now"         // a watch of a future revision starts at once
+	eagerProgress       Bug = "eager-progress"        // a watch that is catching up reports the store's revision as progress
 
-	WallClockExpiry    Bug = "wall-clock-expiry"    // TTLs are measured by the wall clock
-	RestoreDropsTimers Bug = "restore-drops-timers" // the leases of a snapshot expire only if they are renewed
-	LazyExpiry         Bug = "lazy-expiry"          // reads hide expired keys, which are never deleted
+	wallClockExpiry    Bug = "wall-clock-expiry"    // TTLs are measured by the wall clock
+	restoreDropsTimers Bug = "restore-drops-timers" // the leases of a snapshot expire only if they are renewed
+	lazyExpiry         Bug = "lazy-expiry"          // reads hide expired keys, which are never deleted
 )
 
 var kvBugs = []Bug{
-	LimitedCount, FreeDeletes, LostRevision, PagedRange, RestoreSkipsEvents, RestoreDropsWatches, OverlappingBatches, BatchByKey,
-	NewestFirst, SplitBatches, BroadcastDeletes, FutureIsNow, EagerProgress, WallClockExpiry, RestoreDropsTimers, LazyExpiry,
+	limitedCount, freeDeletes, lostRevision, pagedRange, restoreSkipsEvents, restoreDropsWatches, overlappingBatches, batchByKey,
+	newestFirst, splitBatches, broadcastDeletes, futureIsNow, eagerProgress, wallClockExpiry, restoreDropsTimers, lazyExpiry,
 }
 
 // frame returns the messages for a batch, which without a bug are the batch itself.
 func (b Bug) frame(batch kv.Batch) []kv.Batch {
 	switch events := batch.Events; {
-	case b == BatchByKey:
+	case b == batchByKey:
 		slices.SortStableFunc(events, compareKeys)
-	case b == NewestFirst:
+	case b == newestFirst:
 		slices.Reverse(events)
-	case b == SplitBatches && len(events) > batchEvents:
+	case b == splitBatches && len(events) > batchEvents:
 		return []kv.Batch{{Events: events[:batchEvents]}, {Events: events[batchEvents:]}}
-	case b == EagerProgress && len(events) > 0 && batch.Progress != 0:
+	case b == eagerProgress && len(events) > 0 && batch.Progress != 0:
 		return []kv.Batch{{Events: events}, {Progress: batch.Progress}}
 	}
 	return []kv.Batch{batch}

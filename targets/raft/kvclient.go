@@ -15,13 +15,13 @@ import (
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
-// Revisions is whether the clients of the kv, watch and lease workloads report revisions.
-type Revisions string
+// revisions is whether the clients of the kv, watch and lease workloads report revisions.
+type revisions string
 
 // Without revisions, the target stands for a system that has none, and the checker must search for an order.
 const (
-	ShowRevisions Revisions = "yes"
-	HideRevisions Revisions = "no"
+	showRevisions revisions = "yes"
+	HideRevisions revisions = "no"
 )
 
 var (

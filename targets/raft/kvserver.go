@@ -31,7 +31,7 @@ func (s *server) serveKV(ctx context.Context, conn *line.Conn, words []string) b
 	}
 	isRead := kvop.IsRead(r.Step)
 	reply := s.answer(ctx, words, isRead)
-	if s.options.Bug == PagedRange && r.Kind == kv.Range && r.Query == (kv.Query{Key: r.Key, Prefix: true}) {
+	if s.options.Bug == pagedRange && r.Kind == kv.Range && r.Query == (kv.Query{Key: r.Key, Prefix: true}) {
 		reply = joinPages(r, reply, s.answer(ctx, words, isRead))
 	}
 	return conn.Send(reply) == nil

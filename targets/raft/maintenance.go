@@ -13,33 +13,33 @@ import (
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 )
 
-// Heartbeats is how a node handles the leader's heartbeats.
-type Heartbeats string
+// heartbeats is how a node handles the leader's heartbeats.
+type heartbeats string
 
 const (
-	// Fast heartbeats bypass the library's main loop, as they do with its own network transport.
+	// fast heartbeats bypass the library's main loop, as they do with its own network transport.
 	// They expose its issue 695.
-	Fast Heartbeats = "fast"
-	// Queued heartbeats wait in the main loop like other messages.
-	Queued Heartbeats = "queued"
+	fast heartbeats = "fast"
+	// queued heartbeats wait in the main loop like other messages.
+	queued heartbeats = "queued"
 )
 
 const (
-	// LossyStop drops the end of the log during a graceful shutdown.
+	// lossyStop drops the end of the log during a graceful shutdown.
 	//
 	// Visible when a majority is stopped under load. A killed node never runs that code.
-	LossyStop Bug = "lossy-stop"
+	lossyStop Bug = "lossy-stop"
 
-	// LossyTransfer acknowledges the updates that a leader refuses while it hands over, as if its
+	// lossyTransfer acknowledges the updates that a leader refuses while it hands over, as if its
 	// successor would apply them.
 	//
 	// Visible when the leadership is transferred under load.
-	LossyTransfer Bug = "lossy-transfer"
+	lossyTransfer Bug = "lossy-transfer"
 )
 
 // fastHeartbeats reports whether nodes use the fast path. Lease reads never do: a follower could then start
 // an election just after it has promised not to.
-func (o Options) fastHeartbeats() bool { return o.Heartbeats != Queued && o.Reads != Lease }
+func (o Options) fastHeartbeats() bool { return o.heartbeats != queued && o.Reads != Lease }
 
 // maintenance returns Target.Maintenance. With lease reads there is no transfer, because it would elect a
 // successor while the lease is still valid.

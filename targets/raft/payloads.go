@@ -28,7 +28,7 @@ func (o Options) open(ctx context.Context, c cluster.Cluster, node cluster.Node)
 		return nil, err
 	}
 	lines := opened.(*line.CoordinationClient)
-	return client{lines, &kvClient{lines: lines.Client, hides: o.Revisions == HideRevisions}}, nil
+	return client{lines, &kvClient{lines: lines.Client, hides: o.revisions == HideRevisions}}, nil
 }
 
 // UsePayloads implements harness.PayloadClient.

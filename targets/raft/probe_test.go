@@ -3,7 +3,7 @@ package raft
 import "testing"
 
 func TestProbeThroughSnapshot(t *testing.T) {
-	for bug, wantSame := range map[Bug]bool{"": true, ShortSnapshot: false} {
+	for bug, wantSame := range map[Bug]bool{"": true, shortSnapshot: false} {
 		s := newStore(bug)
 		s.applyAll("set k 1", "enqueue q 2", "acquire l 3", "add 4")
 		applied, hash := s.probe()

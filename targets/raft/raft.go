@@ -47,18 +47,18 @@ type Options struct {
 	// Bug plants a bug. It is for Rashomon's own tests, and for who wants to
 	// see one caught.
 	Bug Bug
-	// Heartbeats is Fast by default. With Lease reads it is always Queued.
-	Heartbeats Heartbeats
-	// Revisions is ShowRevisions by default.
-	Revisions Revisions
+	// heartbeats is Fast by default. With Lease reads it is always Queued.
+	heartbeats heartbeats
+	// revisions is ShowRevisions by default.
+	revisions revisions
 }
 
 // Reads is how reads are answered.
 type Reads string
 
 const (
-	// Linearizable reads confirm with a majority that the leader still leads.
-	Linearizable Reads = "linearizable"
+	// linearizable reads confirm with a majority that the leader still leads.
+	linearizable Reads = "linearizable"
 	// Lease reads confirm it once for many reads, and trust the wall clock to
 	// say for how long.
 	Lease Reads = "lease"
@@ -75,7 +75,7 @@ var Choices = []string{"reads=local", "reads=any", "reads=lease", "reads=lineari
 // the defaults.
 func ParseOptions(text string) (Options, error) {
 	parsed, err := options.Parse(text, (*Options).list, Choices)
-	if err == nil && parsed.Reads == Lease && parsed.Heartbeats == Fast {
+	if err == nil && parsed.Reads == Lease && parsed.heartbeats == fast {
 		return Options{}, errors.New("heartbeats=fast cannot be combined with reads=lease, whose leases it would break")
 	}
 	return parsed, err
@@ -86,10 +86,10 @@ func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
 	return options.List{
-		options.Word("reads", &o.Reads, Linearizable, Linearizable, Lease, Local, Any),
-		options.Word("bug", &o.Bug, "", Bugs...),
-		options.Word("heartbeats", &o.Heartbeats, Fast, Fast, Queued),
-		options.Word("revisions", &o.Revisions, ShowRevisions, ShowRevisions, HideRevisions),
+		options.Word("reads", &o.Reads, linearizable, linearizable, Lease, Local, Any),
+		options.Word("bug", &o.Bug, "", bugs...),
+		options.Word("heartbeats", &o.heartbeats, fast, fast, queued),
+		options.Word("revisions", &o.revisions, showRevisions, showRevisions, HideRevisions),
 	}
 }
 

@@ -36,12 +36,12 @@ func TestOptions(t *testing.T) {
 		err    string
 	}{
 		{text: "", name: "raft"},
-		{text: "reads=linearizable", want: Options{Reads: Linearizable}, name: "raft"},
+		{text: "reads=linearizable", want: Options{Reads: linearizable}, name: "raft"},
 		{text: "reads=lease", want: Options{Reads: Lease}, name: "raft reads=lease"},
 		{text: "reads=local", want: Options{Reads: Local}, name: "raft reads=local", expect: weak},
 		{text: "reads=any", want: Options{Reads: Any}, name: "raft reads=any", expect: weak},
-		{text: "bug=blind-cas", want: Options{Bug: BlindCAS}, name: "raft bug=blind-cas"},
-		{text: "reads=local,bug=no-fsync", want: Options{Reads: Local, Bug: NoFsync}, name: "raft reads=local,bug=no-fsync", expect: weak},
+		{text: "bug=blind-cas", want: Options{Bug: blindCAS}, name: "raft bug=blind-cas"},
+		{text: "reads=local,bug=no-fsync", want: Options{Reads: Local, Bug: noFsync}, name: "raft reads=local,bug=no-fsync", expect: weak},
 		{text: "reads=some", err: `invalid option reads="some": want linearizable, lease, local or any`},
 		{text: "bug=", err: `invalid option bug="": want `},
 		{text: "read=any", err: `unknown option "read=any"`},
@@ -267,7 +267,7 @@ func TestPausedLeader(t *testing.T) {
 func TestPartition(t *testing.T) {
 	testtier.RealTime(t, "injects faults in real time")
 	t.Parallel()
-	for _, reads := range []Reads{Linearizable, Any} {
+	for _, reads := range []Reads{linearizable, Any} {
 		t.Run(string(reads), func(t *testing.T) {
 			t.Parallel()
 			c := nodetest.Start(t, Target(Options{Reads: reads}), 5)
@@ -290,7 +290,7 @@ func TestPartition(t *testing.T) {
 				return nil
 			})
 			value, found, err := minority.Read(ctx, "k")
-			if reads == Any && (value != 1 || !found || err != nil) || reads == Linearizable && err == nil {
+			if reads == Any && (value != 1 || !found || err != nil) || reads == linearizable && err == nil {
 				t.Errorf("read without a majority: %d, %v, %v", value, found, err)
 			}
 			c.Heal()

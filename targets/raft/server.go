@@ -58,7 +58,7 @@ func run(ctx context.Context, listener net.Listener, e cluster.Env, chosen strin
 	}
 	joined := plant(options.Bug, disk)
 	s := &server{name: e.Place.Node, options: options, store: newStore(options.Bug), lease: &lease{now: e.Now}}
-	if options.Bug == WallClockExpiry {
+	if options.Bug == wallClockExpiry {
 		s.store.keys.now = e.Now
 	}
 	defer s.background.Wait()
@@ -69,7 +69,7 @@ func run(ctx context.Context, listener net.Listener, e cluster.Env, chosen strin
 	if options.fastHeartbeats() {
 		s.raft.UseFastHeartbeats()
 	}
-	if err = s.raft.Serve(ctx, s.serve); err == nil && options.Bug == LossyStop {
+	if err = s.raft.Serve(ctx, s.serve); err == nil && options.Bug == lossyStop {
 		return dropTail(disk)
 	}
 	return err
@@ -125,7 +125,7 @@ func (s *server) answer(ctx context.Context, request []string, isRead bool) stri
 		return local()
 	case isRead && s.options.Reads == Local && leads:
 		return local()
-	case isRead && s.options.Bug == StaleFollower && !leads && leader == "":
+	case isRead && s.options.Bug == staleFollower && !leads && leader == "":
 		return local()
 
 	case !leads && (leader == "" || string(leader) == s.name):
@@ -173,9 +173,9 @@ func (s *server) propose(request []string) string {
 		return s.ackBeforeCommit(command)
 	case DoubleApply:
 		return s.doubleApply(command)
-	case LossyTransfer:
+	case lossyTransfer:
 		return s.ackDuringTransfer(request[0], command)
-	case EarlyReads:
+	case earlyReads:
 		return s.readEarly(request, command)
 	}
 	return await(s.raft.Apply(command, enqueueTimeout))

@@ -144,9 +144,9 @@ func (s *store) Apply(entry *hraft.Log) any {
 	defer s.mu.Unlock()
 	var view line.Store = s.state.at(entry.Index)
 	switch s.bug {
-	case BlindCAS:
+	case blindCAS:
 		view = blindState{s.state.at(entry.Index)}
-	case ShortSnapshot:
+	case shortSnapshot:
 		s.previous = s.state.clone()
 	}
 	var reply string
@@ -165,7 +165,7 @@ func (s *store) Apply(entry *hraft.Log) any {
 func (s *store) Snapshot() (hraft.FSMSnapshot, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if s.bug == ShortSnapshot {
+	if s.bug == shortSnapshot {
 		return snapshot{s.previous.clone(), s.progress, s.keys.clone()}, nil
 	}
 	return snapshot{s.state.clone(), s.progress, s.keys.clone()}, nil
@@ -194,10 +194,10 @@ func (s *store) Restore(from io.ReadCloser) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.state, s.previous, s.progress = restored, restored.clone(), applied
-	if keys.now = s.keys.now; s.bug == LostRevision {
+	if keys.now = s.keys.now; s.bug == lostRevision {
 		keys.Revision = max(keys.Compacted, 1)
 	}
-	if s.bug != RestoreDropsTimers {
+	if s.bug != restoreDropsTimers {
 		keys.restartLeases()
 	}
 	s.keys = keys

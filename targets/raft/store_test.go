@@ -75,7 +75,7 @@ func TestSnapshotIsTheState(t *testing.T) {
 }
 
 func TestShortSnapshotLosesTheLastCommand(t *testing.T) {
-	s := newStore(ShortSnapshot)
+	s := newStore(shortSnapshot)
 	s.applyAll("add 1", "add 2")
 	if got := throughSnapshot(t, s).read([]string{"elements"}); got != "elements 1" {
 		t.Errorf("restored %s, want only the first", got)
@@ -117,7 +117,7 @@ func TestQueuesAndLocks(t *testing.T) {
 }
 
 func TestBlindCAS(t *testing.T) {
-	for bug, want := range map[Bug]string{"": "value 1", BlindCAS: "value 2"} {
+	for bug, want := range map[Bug]string{"": "value 1", blindCAS: "value 2"} {
 		s := newStore(bug)
 		s.applyAll("set k 1", "cas k 7 2")
 		if got := s.read([]string{"get", "k"}); got != want {

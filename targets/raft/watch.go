@@ -24,7 +24,7 @@ func (s *store) serveWatch(ctx context.Context, conn *line.Conn, query kv.Query)
 	s.mu.RLock()
 	w, created := watcher{query, s.restores}, kvop.Reply{Result: kv.Result{Revision: s.keys.Revision}}
 	s.mu.RUnlock()
-	if query.Revision == 0 || s.bug == FutureIsNow && query.Revision > created.Revision {
+	if query.Revision == 0 || s.bug == futureIsNow && query.Revision > created.Revision {
 		w.query.Revision = created.Revision + 1
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -67,16 +67,16 @@ func (s *store) nextBatch(w *watcher, wantsProgress bool) (batch kv.Batch, chang
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k := &s.keys
-	if w.restores != s.restores && s.bug == RestoreSkipsEvents {
+	if w.restores != s.restores && s.bug == restoreSkipsEvents {
 		w.query.Revision, w.restores = max(w.query.Revision, k.Revision+1), s.restores
 	}
-	if s.restores == 0 || s.bug != RestoreDropsWatches {
+	if s.restores == 0 || s.bug != restoreDropsWatches {
 		if w.query.Revision < k.Compacted {
 			return kv.Batch{Compacted: k.Compacted}, nil
 		}
 		batch.Events = w.take(k)
 		if len(batch.Events) > 0 {
-			if s.bug == EagerProgress && w.query.Revision <= k.Revision {
+			if s.bug == eagerProgress && w.query.Revision <= k.Revision {
 				batch.Progress = k.Revision
 			}
 			return batch, nil
@@ -105,12 +105,12 @@ func (w *watcher) take(k *keyspace) (events []kv.Entry) {
 	for _, change := range k.Changes[k.firstChange(w.query.Revision):] {
 		if n := len(events); n >= batchEvents && change.Revision != events[n-1].Revision {
 			next = change.Revision
-			if k.bug == OverlappingBatches {
+			if k.bug == overlappingBatches {
 				next = events[n-1].Revision
 			}
 			break
 		}
-		if kvop.Matches(w.query, change.Key) || k.bug == BroadcastDeletes && change.Deleted {
+		if kvop.Matches(w.query, change.Key) || k.bug == broadcastDeletes && change.Deleted {
 			events = append(events, change)
 		}
 	}

@@ -50,8 +50,8 @@ const name = "raft-redis"
 
 // Options are what a user can choose. The zero Options are linearizable.
 type Options struct {
-	// LocalReads are of the leader's own state, whether it still leads or not.
-	LocalReads bool
+	// localReads are of the leader's own state, whether it still leads or not.
+	localReads bool
 }
 
 // Choices are what ParseOptions reads.
@@ -67,7 +67,7 @@ func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
 	return options.List{
-		options.Switch("reads", &o.LocalReads, "linearizable", "local"),
+		options.Switch("reads", &o.localReads, "linearizable", "local"),
 	}
 }
 
@@ -75,7 +75,7 @@ func (o *Options) list() options.List {
 func Target(options Options) harness.Target {
 	// A lock on a lease may always have two holders, whatever else holds.
 	expect := []string{string(anomaly.HeldTwice)}
-	if options.LocalReads {
+	if options.localReads {
 		// Each state that a node can have is a committed prefix of the log, so a
 		// read can be old but no worse.
 		expect = append(expect, string(anomaly.StaleRead))

@@ -34,7 +34,7 @@ import (
 func TestMain(m *testing.M) { nodetest.Main(m, Node) }
 
 func TestParseOptions(t *testing.T) {
-	for text, want := range map[string]Options{"": {}, "reads=linearizable": {}, "reads=local": {LocalReads: true}} {
+	for text, want := range map[string]Options{"": {}, "reads=linearizable": {}, "reads=local": {localReads: true}} {
 		got, err := ParseOptions(text)
 		again, errAgain := ParseOptions(got.String())
 		if err := errors.Join(err, errAgain); got != want || again != want || err != nil {
@@ -228,7 +228,7 @@ func (c trio) leader() (leader cluster.Node, followers []cluster.Node) {
 }
 
 func TestConforms(t *testing.T) {
-	for _, options := range []Options{{}, {LocalReads: true}} {
+	for _, options := range []Options{{}, {localReads: true}} {
 		t.Run(options.String(), func(t *testing.T) {
 			simulated(t, options, func(_ *testing.T, c trio) { c.Conforms(c.target) })
 		})
@@ -377,7 +377,7 @@ func testPartition(t *testing.T, c trio) {
 // from what it knew. That it does with local reads shows that the test can tell.
 func TestPausedLeader(t *testing.T) {
 	testtier.RealTime(t, "injects faults in real time")
-	for options, rounds := range map[Options]int64{{}: 3, {LocalReads: true}: 50} {
+	for options, rounds := range map[Options]int64{{}: 3, {localReads: true}: 50} {
 		t.Run(options.String(), func(t *testing.T) {
 			c := start(t, options)
 			stale := 0
@@ -409,7 +409,7 @@ func TestPausedLeader(t *testing.T) {
 					}
 				}
 			}
-			if (stale > 0) != options.LocalReads {
+			if (stale > 0) != options.localReads {
 				t.Errorf("%d stale reads", stale)
 			}
 		})

@@ -126,7 +126,7 @@ func (s *server) answer(ctx context.Context, request []string) []byte {
 	}
 
 	var reply []byte
-	if s.options.LocalReads {
+	if s.options.localReads {
 		reply, err = s.machine.read(request)
 	} else if _, unconfirmed := s.raft.Read(ctx, func() { reply, err = s.machine.read(request) }); unconfirmed != nil {
 		return refuse(fmt.Errorf("MASTERDOWN %w", unconfirmed))

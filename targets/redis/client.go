@@ -38,8 +38,8 @@ type Servers struct {
 	// MaxValueSize is the largest payload that the servers accept; 0 means harness.MaxValueSize.
 	MaxValueSize int
 	// These are as in Options.
-	ReplicaReads bool
-	Wait         int
+	replicaReads bool
+	wait         int
 	Lease        time.Duration
 }
 
@@ -189,7 +189,7 @@ func (c *client) Dequeue(ctx context.Context, queue string) (element int64, foun
 }
 
 func (c *client) Acquire(ctx context.Context, lock string) (token int64, acquired bool, err error) {
-	lease := cmp.Or(c.Lease, DefaultLease)
+	lease := cmp.Or(c.Lease, defaultLease)
 	mine := rand.Text()
 	reply, err := c.write(ctx, "SET", lock, mine, "NX", "PX", lease.Milliseconds())
 	if err != nil || reply == nil {
@@ -218,7 +218,7 @@ func (c *client) Release(ctx context.Context, lock string) (released bool, err e
 
 // read carries out a command on the server that answers reads.
 func (c *client) read(ctx context.Context, command ...any) (any, error) {
-	if !c.ReplicaReads {
+	if !c.replicaReads {
 		server, err := c.primary(ctx)
 		if err != nil {
 			return nil, err
@@ -243,7 +243,7 @@ func (c *client) write(ctx context.Context, command ...any) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.Wait == 0 {
+	if c.wait == 0 {
 		return Outcome(server.Do(ctx, command...).Result())
 	}
 	patience := 100 * time.Millisecond
@@ -253,7 +253,7 @@ func (c *client) write(ctx context.Context, command ...any) (any, error) {
 	// One connection: WAIT is for the writes of its own.
 	pipeline := server.Pipeline()
 	written := pipeline.Do(ctx, command...)
-	waited := pipeline.Do(ctx, "WAIT", c.Wait, patience.Milliseconds())
+	waited := pipeline.Do(ctx, "WAIT", c.wait, patience.Milliseconds())
 	_, _ = pipeline.Exec(ctx) // each has its own error
 	reply, err := Outcome(written.Result())
 	if err != nil {
@@ -263,8 +263,8 @@ func (c *client) write(ctx context.Context, command ...any) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("acknowledged, but the replicas did not answer: %v", err)
 	}
-	if replicas < c.Wait {
-		return nil, fmt.Errorf("acknowledged by %d replicas within %v, want %d", replicas, patience, c.Wait)
+	if replicas < c.wait {
+		return nil, fmt.Errorf("acknowledged by %d replicas within %v, want %d", replicas, patience, c.wait)
 	}
 	return reply, nil
 }

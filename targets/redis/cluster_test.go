@@ -104,7 +104,7 @@ func (c trio) soon() context.Context {
 }
 
 func TestEveryNodeServes(t *testing.T) {
-	withTrio(t, Options{DefaultTimes: true, Lease: time.Minute}, func(c trio) { c.Conforms(c.target) })
+	withTrio(t, Options{defaultTimes: true, lease: time.Minute}, func(c trio) { c.Conforms(c.target) })
 }
 
 func (c trio) equal(node cluster.Node, what string, got, want any, gotErr, wantErr error) {
@@ -129,7 +129,7 @@ func (c trio) reads(node cluster.Node, want int64) {
 // A node comes back as what it was last, also if it began as the primary.
 func TestNewPrimaryAfterKill(t *testing.T) {
 	testtier.Nightly(t, "runs more real servers")
-	withTrio(t, Options{AppendFsync: "everysec"}, func(c trio) {
+	withTrio(t, Options{appendFsync: "everysec"}, func(c trio) {
 		old := c.leader(c.Nodes()...)
 		c.Eventually(func(ctx context.Context) error { return c.clients[old].Write(ctx, "x", 1) })
 		c.replicated("x")
@@ -174,7 +174,7 @@ func TestNewPrimaryAfterKill(t *testing.T) {
 // acknowledged is gone.
 func TestPartitionLosesAcknowledgedWrites(t *testing.T) {
 	testtier.Nightly(t, "runs more real servers")
-	withTrio(t, Options{Lease: time.Minute}, func(c trio) {
+	withTrio(t, Options{lease: time.Minute}, func(c trio) {
 		c.Eventually(func(ctx context.Context) error { return c.clients["n1"].Write(ctx, "x", 1) })
 		c.replicated("x")
 		old := c.leader(c.Nodes()...)
@@ -240,7 +240,7 @@ func TestPartitionLosesAcknowledgedWrites(t *testing.T) {
 // With Redis' own times, nobody replaces n1 while this lasts.
 func TestOutcomes(t *testing.T) {
 	testtier.Nightly(t, "runs more real servers")
-	withTrio(t, Options{MinReplicas: 2, Wait: 2, ReplicaReads: true, DefaultTimes: true, Lease: minLease}, func(c trio) {
+	withTrio(t, Options{minReplicas: 2, wait: 2, replicaReads: true, defaultTimes: true, lease: minLease}, func(c trio) {
 		primary := c.clients["n1"]
 		c.Eventually(func(ctx context.Context) error { return primary.Write(ctx, "x", 1) })
 		value, _, err := c.clients["n3"].Read(c.Context(), "x") // which n3 has acknowledged

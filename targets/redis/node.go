@@ -101,11 +101,11 @@ func (s *system) serverConfiguration(place cluster.Place) string {
 	if first := first(place); place.Node != first {
 		lines = append(lines, fmt.Sprintf("replicaof %s", spaced(place.Public[first][serverPort])))
 	}
-	if s.options.AppendFsync != "" {
-		lines = append(lines, "appendonly yes", "appendfsync "+s.options.AppendFsync)
+	if s.options.appendFsync != "" {
+		lines = append(lines, "appendonly yes", "appendfsync "+s.options.appendFsync)
 	}
 	lines = append(lines,
-		fmt.Sprintf("min-replicas-to-write %d", s.options.MinReplicas),
+		fmt.Sprintf("min-replicas-to-write %d", s.options.minReplicas),
 		"repl-diskless-sync-delay 0") // a copy begins at once, and not in case others want one too
 	return text(append(lines, s.times().server...))
 }

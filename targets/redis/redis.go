@@ -62,30 +62,30 @@ const (
 // Options are what a user can choose. The zero Options are Redis' defaults, but
 // for its times.
 type Options struct {
-	// ReplicaReads lets each node's own server answer reads.
-	ReplicaReads bool
-	// Wait is for how many replicas a client waits after each write, by WAIT. A
+	// replicaReads lets each node's own server answer reads.
+	replicaReads bool
+	// wait is for how many replicas a client waits after each write, by WAIT. A
 	// write that fewer acknowledged in time has an unknown outcome.
-	Wait int
-	// MinReplicas is min-replicas-to-write: with fewer that lag by no more than
+	wait int
+	// minReplicas is min-replicas-to-write: with fewer that lag by no more than
 	// min-replicas-max-lag (10 s, or tuned 2 s), a primary refuses writes.
-	MinReplicas int
-	// AppendFsync is when the append-only file reaches the disk: "no",
+	minReplicas int
+	// appendFsync is when the append-only file reaches the disk: "no",
 	// "everysec" or "always". Empty means that there is no such file.
-	AppendFsync string
-	// DefaultTimes are Redis' own, which suit trials of many minutes: a primary
+	appendFsync string
+	// defaultTimes are Redis' own, which suit trials of many minutes: a primary
 	// is down after 30 s. Otherwise they are tuned to trials of seconds.
-	DefaultTimes bool
-	// Lease is after what time a lock expires that was not released, 0 for
+	defaultTimes bool
+	// lease is after what time a lock expires that was not released, 0 for
 	// DefaultLease.
-	Lease time.Duration
-	// Image is the container image, such as that of another version; empty for
+	lease time.Duration
+	// image is the container image, such as that of another version; empty for
 	// the usual one, and for whatever version is in PATH.
-	Image string
+	image string
 }
 
-// DefaultLease is a lock's.
-const DefaultLease = 2 * time.Second
+// defaultLease is a lock's.
+const defaultLease = 2 * time.Second
 
 // The ranges of options.
 const (
@@ -117,13 +117,13 @@ func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
 	return options.List{
-		options.Switch("reads", &o.ReplicaReads, "primary", "replica"),
-		options.Number("wait", &o.Wait, maxReplicas, "a number of replicas"),
-		options.Number("min-replicas-to-write", &o.MinReplicas, maxReplicas, "a number of replicas"),
-		options.Word("appendfsync", &o.AppendFsync, "", "no", "everysec", "always"),
-		options.Switch("timeouts", &o.DefaultTimes, "tuned", "default"),
-		options.Duration("lease", &o.Lease, DefaultLease, minLease, maxLease, time.Millisecond),
-		options.Image(&o.Image),
+		options.Switch("reads", &o.replicaReads, "primary", "replica"),
+		options.Number("wait", &o.wait, maxReplicas, "a number of replicas"),
+		options.Number("min-replicas-to-write", &o.minReplicas, maxReplicas, "a number of replicas"),
+		options.Word("appendfsync", &o.appendFsync, "", "no", "everysec", "always"),
+		options.Switch("timeouts", &o.defaultTimes, "tuned", "default"),
+		options.Duration("lease", &o.lease, defaultLease, minLease, maxLease, time.Millisecond),
+		options.Image(&o.image),
 	}
 }
 
@@ -144,7 +144,7 @@ func Target(options Options) harness.Target {
 	// these, and no option excludes them. A phantom read is not among them: what a server
 	// refused it never does, and nothing is made up.
 	expect, forbidden := anomaly.OfLoss(), []*regexp.Regexp{crash, refusal}
-	if options.AppendFsync != "" {
+	if options.appendFsync != "" {
 		// Of what was not synced, a torn power loss may leave the end and not the middle, and a
 		// server refuses such a file, as its documentation says, also if nothing is missing that was
 		// acknowledged. One that only lacks its end it reads. A server that refuses its file ends,
@@ -153,7 +153,7 @@ func Target(options Options) harness.Target {
 	}
 	// No option bounds the loss in a cluster of any size: MinReplicas would have to make a majority.
 	claim := history.Claim{CAP: "AP", Expect: expect}
-	if !options.ReplicaReads {
+	if !options.replicaReads {
 		claim.Guarantees = []string{history.LinearizableWhenHealthy}
 	}
 	return harness.Target{
@@ -182,7 +182,7 @@ type system struct {
 }
 
 func (s *system) times() times {
-	if s.options.DefaultTimes {
+	if s.options.defaultTimes {
 		return defaultTimes
 	}
 	return tunedTimes
@@ -192,7 +192,7 @@ func (s *system) servers() Servers {
 	return Servers{
 		Address: func(c cluster.Cluster, node cluster.Node) string { return c.PortAddress(node, serverPort) },
 		NodeAt:  s.nodeAt, Silence: s.times().silence,
-		ReplicaReads: s.options.ReplicaReads, Wait: s.options.Wait, Lease: s.options.Lease,
+		replicaReads: s.options.replicaReads, wait: s.options.wait, Lease: s.options.lease,
 	}
 }
 
@@ -209,5 +209,5 @@ func (s *system) program(place cluster.Place) cluster.Program {
 		s.announced.Store(ports[serverPort], node)
 		s.announced.Store(ports[sentinelPort], node)
 	}
-	return cluster.Program{Path: "sh", Args: s.arguments(place), Container: images.Container(image, s.options.Image)}
+	return cluster.Program{Path: "sh", Args: s.arguments(place), Container: images.Container(image, s.options.image)}
 }

@@ -19,11 +19,11 @@ func TestParseOptions(t *testing.T) {
 		"reads=primary,timeouts=tuned":   {},
 		"wait=0,min-replicas-to-write=0": {},
 		"lease=2s":                       {},
-		"reads=replica":                  {ReplicaReads: true},
-		"wait=1,min-replicas-to-write=2": {Wait: 1, MinReplicas: 2},
-		"appendfsync=always":             {AppendFsync: "always"},
-		"timeouts=default,lease=500ms":   {DefaultTimes: true, Lease: 500 * time.Millisecond},
-		"image=redis:8,wait=1":           {Image: "redis:8", Wait: 1},
+		"reads=replica":                  {replicaReads: true},
+		"wait=1,min-replicas-to-write=2": {wait: 1, minReplicas: 2},
+		"appendfsync=always":             {appendFsync: "always"},
+		"timeouts=default,lease=500ms":   {defaultTimes: true, lease: 500 * time.Millisecond},
+		"image=redis:8,wait=1":           {image: "redis:8", wait: 1},
 	} {
 		got, err := ParseOptions(text)
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
@@ -80,7 +80,7 @@ func place(data string) cluster.Place {
 }
 
 func TestConfigurations(t *testing.T) {
-	s := &system{options: Options{MinReplicas: 1, AppendFsync: "always", DefaultTimes: true}}
+	s := &system{options: Options{minReplicas: 1, appendFsync: "always", defaultTimes: true}}
 	if diff := cmp.Diff(`bind 127.0.0.1
 port 72
 protected-mode no
@@ -122,7 +122,7 @@ sentinel known-replica rashomon 10.0.0.2 720
 // Who writes a file may find it torn, and refuse it. Nobody may crash.
 func TestClaim(t *testing.T) {
 	for appendFsync, want := range map[string]bool{"": false, "no": true, "everysec": true, "always": true} {
-		target := Target(Options{AppendFsync: appendFsync})
+		target := Target(Options{appendFsync: appendFsync})
 		if got := target.Claim.Admits(string(anomaly.NoRestart)); got != want {
 			t.Errorf("appendfsync %q: admits that a server does not restart: %t, want %t", appendFsync, got, want)
 		}

@@ -71,7 +71,7 @@ func (s *server) preCommitted(t commitment.Transaction, acknowledged map[cluster
 			return state
 		case state == commitment.PreCommitted:
 			decision = commitment.Committed
-		case s.options.WithoutTermination:
+		case s.options.withoutTermination:
 			return commitment.Aborted
 		}
 	}
@@ -104,7 +104,7 @@ func (s *server) tell(t commitment.Transaction, decision commitment.State) commi
 
 // Resolve implements commitment.Protocol: it is the termination protocol.
 func (s *server) Resolve(ctx context.Context, t commitment.Transaction) {
-	if s.options.WithoutTermination {
+	if s.options.withoutTermination {
 		s.alone(t)
 		return
 	}

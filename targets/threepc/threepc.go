@@ -67,8 +67,8 @@ const name = "3pc"
 
 // Options are what a user can choose.
 type Options struct {
-	// WithoutTermination lets a participant that hears nothing more decide alone.
-	WithoutTermination bool
+	// withoutTermination lets a participant that hears nothing more decide alone.
+	withoutTermination bool
 }
 
 // Choices are examples of what ParseOptions reads, for lists.
@@ -83,7 +83,7 @@ func ParseOptions(text string) (Options, error) {
 func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
-	return options.List{options.Switch("termination", &o.WithoutTermination, "yes", "no")}
+	return options.List{options.Switch("termination", &o.withoutTermination, "yes", "no")}
 }
 
 // Target returns the system. It brings no world, and has no leader.

@@ -54,7 +54,7 @@ func TestACoordinatorDies(t *testing.T) {
 	}{
 		"with termination":         {Options{}, false, "committed"},
 		"termination, a partition": {Options{}, true, "aborted"},
-		"without termination":      {Options{WithoutTermination: true}, false, "aborted"},
+		"without termination":      {Options{withoutTermination: true}, false, "aborted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

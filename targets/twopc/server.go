@@ -45,7 +45,7 @@ func open(e cluster.Env, options Options) (*server, error) {
 	if s.file, err = node.OpenLog(e.Disk, "coordinator", s.read); err != nil {
 		return nil, err
 	}
-	bugs := commitment.Bugs{UnsyncedVotes: options.Bug == NoVoteSync, ShortReadLocks: options.Bug == ShortReadLocks}
+	bugs := commitment.Bugs{UnsyncedVotes: options.bug == noVoteSync, ShortReadLocks: options.bug == shortReadLocks}
 	if s.Node, err = commitment.Open(e, patience, bugs); err != nil {
 		return nil, errors.Join(err, s.file.Close())
 	}
@@ -149,7 +149,7 @@ func (s *server) lines(yield func(string) bool) {
 // if that does not answer, the others.
 func (s *server) Resolve(ctx context.Context, t commitment.Transaction) {
 	states := s.AskAll(ctx, []cluster.Node{t.Coordinator}, t.Request("ask")...)
-	if states[t.Coordinator] == commitment.Unknown && !s.options.WithoutStandby {
+	if states[t.Coordinator] == commitment.Unknown && !s.options.withoutStandby {
 		others := slices.DeleteFunc(slices.Clone(t.Participants), func(p cluster.Node) bool { return p == s.self || p == t.Coordinator })
 		states = s.AskAll(ctx, others, t.Request("ask")...)
 	}
@@ -174,7 +174,7 @@ func (s *server) asked(t commitment.Transaction) (commitment.State, error) {
 		return commitment.Committed, nil
 	case s.voting[t.Name]:
 		return commitment.Prepared, nil
-	case s.options.Bug == PresumeCommit:
+	case s.options.bug == presumeCommit:
 		return commitment.Committed, nil
 	}
 	return commitment.Aborted, nil

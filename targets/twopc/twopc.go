@@ -65,36 +65,36 @@ const name = "2pc"
 
 // Options are what a user can choose. The zero Options is a correct system.
 type Options struct {
-	// WithoutStandby lets participants in doubt wait for their coordinator alone.
-	WithoutStandby bool
-	// Bug plants a bug, for Rashomon's own tests.
-	Bug Bug
+	// withoutStandby lets participants in doubt wait for their coordinator alone.
+	withoutStandby bool
+	// bug plants a bug, for Rashomon's own tests.
+	bug Bug
 }
 
 // A Bug is planted on purpose.
 type Bug string
 
 const (
-	// NoVoteSync does not wait until a vote is durable. A participant that loses power before
+	// noVoteSync does not wait until a vote is durable. A participant that loses power before
 	// its transaction is decided may have forgotten that it said yes. (A mere SIGKILL leaves
 	// what was written.)
 	//
 	// Visible when participants lose power while decisions are on their way, best when links
 	// are late: what was committed is missing at one of them.
-	NoVoteSync Bug = "no-vote-sync"
-	// PresumeCommit has a coordinator that knows nothing of a transaction say that it was
+	noVoteSync Bug = "no-vote-sync"
+	// presumeCommit has a coordinator that knows nothing of a transaction say that it was
 	// committed, though it writes no aborts down.
 	//
 	// Visible when a participant in doubt asks after an abort that it has not heard of: in
 	// partitions, and when coordinators are killed.
-	PresumeCommit Bug = "presume-commit"
-	// ShortReadLocks frees what a transaction has only read before it has all its locks (degree 2
+	presumeCommit Bug = "presume-commit"
+	// shortReadLocks frees what a transaction has only read before it has all its locks (degree 2
 	// of Gray, Lorie, Putzolu and Traiger, "Granularity of locks and degrees of consistency in a
 	// shared data base", 1976).
 	//
 	// Visible without faults, by transactions of several nodes: one sees half of what another
 	// did, as in the workload txn-bank.
-	ShortReadLocks Bug = "short-read-locks"
+	shortReadLocks Bug = "short-read-locks"
 )
 
 // Choices are examples of what ParseOptions reads, for lists.
@@ -110,8 +110,8 @@ func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
 	return options.List{
-		options.Switch("standby", &o.WithoutStandby, "yes", "no"),
-		options.Word("bug", &o.Bug, "", NoVoteSync, PresumeCommit, ShortReadLocks),
+		options.Switch("standby", &o.withoutStandby, "yes", "no"),
+		options.Word("bug", &o.bug, "", noVoteSync, presumeCommit, shortReadLocks),
 	}
 }
 

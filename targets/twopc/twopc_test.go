@@ -51,7 +51,7 @@ func TestACoordinatorDies(t *testing.T) {
 		waits   bool
 	}{
 		"one has voted":                    {Options{}, []cluster.Node{"n2"}, false},
-		"one has voted, without a standby": {Options{WithoutStandby: true}, []cluster.Node{"n2"}, true},
+		"one has voted, without a standby": {Options{withoutStandby: true}, []cluster.Node{"n2"}, true},
 		"all have voted":                   {Options{}, []cluster.Node{"n2", "n3"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,9 +92,9 @@ func wantAnomaly(t *testing.T, result checker.Result, want anomaly.Name) {
 // n2 has voted yes and n3 has not, when the coordinator dies. It is back, and says what it
 // presumes.
 func TestPresumedCommitIsCaught(t *testing.T) {
-	for bug, want := range map[Bug]anomaly.Name{"": "", PresumeCommit: anomaly.SplitDecision} {
+	for bug, want := range map[Bug]anomaly.Name{"": "", presumeCommit: anomaly.SplitDecision} {
 		synctest.Test(t, func(t *testing.T) {
-			options := Options{WithoutStandby: true, Bug: bug}
+			options := Options{withoutStandby: true, bug: bug}
 			c, batch := vote(t, options, "n2")
 			c.Decides("n3", batch, "aborted")
 			c.Restart("n1")

@@ -59,7 +59,7 @@ func (o Options) open(_ context.Context, c cluster.Cluster, node cluster.Node) (
 }
 
 func (c *client) Read(ctx context.Context, key string) (value int64, found bool, err error) {
-	data, _, err := c.get(ctx, registers+"/"+key, c.options.PlainReads)
+	data, _, err := c.get(ctx, registers+"/"+key, c.options.plainReads)
 	switch {
 	case errors.Is(err, zk.ErrNoNode):
 		return 0, false, nil
@@ -143,7 +143,7 @@ func (c *client) Add(ctx context.Context, element int64) error {
 }
 
 func (c *client) Elements(ctx context.Context) ([]int64, error) {
-	names, err := c.children(ctx, elements, c.options.PlainReads)
+	names, err := c.children(ctx, elements, c.options.plainReads)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +174,7 @@ func (c *client) Increment(ctx context.Context, delta int64) error {
 }
 
 func (c *client) Value(ctx context.Context) (int64, error) {
-	data, _, err := c.get(ctx, counter, c.options.PlainReads)
+	data, _, err := c.get(ctx, counter, c.options.plainReads)
 	if err != nil {
 		return 0, err
 	}
@@ -337,7 +337,7 @@ func (c *client) session(ctx context.Context, which **session) (*session, error)
 	if s != nil {
 		return s, nil
 	}
-	timeout := cmp.Or(c.options.Session, DefaultSession)
+	timeout := cmp.Or(c.options.Session, defaultSession)
 	s, err := begin(ctx, c.address, timeout)
 	if err != nil {
 		return nil, err

@@ -63,7 +63,7 @@ func (c *client) GetKey(ctx context.Context, key string) (_ kv.Result, err error
 	var z znode
 	get := func(conn *zk.Conn) error { return z.get(conn, keyPath(key)) }
 	if !strings.Contains(key, leaseNamespace) {
-		err = c.read(ctx, keys, c.options.PlainReads, get)
+		err = c.read(ctx, keys, c.options.plainReads, get)
 	} else if _, err = c.multi(ctx, &zk.CheckVersionRequest{Path: keys, Version: anyVersion}); err == nil {
 		err = c.write(ctx, get) // unlike a sync, the multi has needed a quorum
 	}

@@ -77,7 +77,7 @@ func (r *registry) change(ctx context.Context, c cluster.Cluster, node cluster.N
 	if err != nil || slices.Contains(known, node) == in {
 		return err
 	}
-	s, err := begin(ctx, c.Address(first), DefaultSession)
+	s, err := begin(ctx, c.Address(first), defaultSession)
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (r *registry) change(ctx context.Context, c cluster.Cluster, node cluster.N
 
 // members is Target.Members: those of the configuration that the node has.
 func (r *registry) members(ctx context.Context, c cluster.Cluster, node cluster.Node) (nodes []cluster.Node, err error) {
-	s, err := begin(ctx, c.Address(node), DefaultSession)
+	s, err := begin(ctx, c.Address(node), defaultSession)
 	if err != nil {
 		return nil, err
 	}

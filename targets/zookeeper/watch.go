@@ -27,7 +27,7 @@ func (c *client) WatchKeys(ctx context.Context, query kv.Query) (kv.Stream, int6
 		return nil, 0, errors.ErrUnsupported
 	}
 	w := &watch{client: c, key: query.Key}
-	if err := w.read(ctx, c.options.PlainReads); err != nil {
+	if err := w.read(ctx, c.options.plainReads); err != nil {
 		return nil, 0, harness.Definite(err) // a watch changes nothing
 	}
 	return w, 0, nil

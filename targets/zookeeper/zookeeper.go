@@ -75,23 +75,23 @@ const (
 
 // Options are what a user can choose. The zero Options read after a sync.
 type Options struct {
-	// PlainReads leaves out the sync.
-	PlainReads bool
-	// NoForceSync has servers acknowledge what they have not synced.
-	NoForceSync bool
-	// DefaultTimes are those of ZooKeeper's sample configuration: ticks of 2 s.
+	// plainReads leaves out the sync.
+	plainReads bool
+	// noForceSync has servers acknowledge what they have not synced.
+	noForceSync bool
+	// defaultTimes are those of ZooKeeper's sample configuration: ticks of 2 s.
 	// Otherwise they are 200 ms.
-	DefaultTimes bool
+	defaultTimes bool
 	// Session is after what time without its client a session, and a lock with it,
 	// is gone; 0 for DefaultSession.
 	Session time.Duration
-	// Image is the container image, such as that of another version; empty for
+	// image is the container image, such as that of another version; empty for
 	// the usual one, and for whatever version is in PATH.
-	Image string
+	image string
 }
 
-// DefaultSession is a session's time-out.
-const DefaultSession = 2 * time.Second
+// defaultSession is a session's time-out.
+const defaultSession = 2 * time.Second
 
 // The least session is half a tick: that often followers tell the leader who is alive.
 const (
@@ -113,7 +113,7 @@ var Choices = []string{"reads=plain", "forceSync=no", "timeouts=default", "sessi
 //	image=REFERENCE
 func ParseOptions(text string) (Options, error) {
 	parsed, err := options.Parse(text, (*Options).list, Choices)
-	if err == nil && parsed.DefaultTimes && parsed.Session != 0 && parsed.Session < minUntunedSession {
+	if err == nil && parsed.defaultTimes && parsed.Session != 0 && parsed.Session < minUntunedSession {
 		return Options{}, fmt.Errorf("session=%q is too short for timeouts=default: want %v to %v", parsed.Session, minUntunedSession, maxSession)
 	}
 	return parsed, err
@@ -124,11 +124,11 @@ func (o Options) String() string { return o.list().String() }
 
 func (o *Options) list() options.List {
 	return options.List{
-		options.Switch("reads", &o.PlainReads, "sync", "plain"),
-		options.Switch("forceSync", &o.NoForceSync, "yes", "no"),
-		options.Switch("timeouts", &o.DefaultTimes, "tuned", "default"),
-		options.Duration("session", &o.Session, DefaultSession, minSession, maxSession, time.Millisecond),
-		options.Image(&o.Image),
+		options.Switch("reads", &o.plainReads, "sync", "plain"),
+		options.Switch("forceSync", &o.noForceSync, "yes", "no"),
+		options.Switch("timeouts", &o.defaultTimes, "tuned", "default"),
+		options.Duration("session", &o.Session, defaultSession, minSession, maxSession, time.Millisecond),
+		options.Image(&o.image),
 	}
 }
 
@@ -136,13 +136,13 @@ func (o *Options) list() options.List {
 func Target(options Options) harness.Target {
 	// A lock that ends with its holder's session may always have two holders.
 	claim := history.Claim{CAP: "CP", Expect: []string{string(anomaly.HeldTwice)}}
-	if options.PlainReads {
+	if options.plainReads {
 		claim.Expect = append(claim.Expect, string(anomaly.StaleRead))
 		// A server has applied what it acknowledges, and one that starts again has replayed
 		// its log before it serves.
 		claim.Guarantees = []string{history.Sequential, history.LinearizableWrites}
 	}
-	if options.NoForceSync { // a power loss takes what was acknowledged, or breaks a server's files
+	if options.noForceSync { // a power loss takes what was acknowledged, or breaks a server's files
 		claim = history.Claim{CAP: "CP", Expect: anomaly.OfLostLog()}
 	}
 	// "You cannot reliably see every change that happens to a node", says "ZooKeeper Watches" in the Programmer's Guide.
@@ -182,10 +182,10 @@ var corruption = regexp.MustCompile(`First digest mismatch on txn|Digests are no
 func (o Options) configuration(place cluster.Place, data string) string {
 	host, port, _ := net.SplitHostPort(place.Listen)
 	tick := 200 * time.Millisecond
-	if o.DefaultTimes {
+	if o.defaultTimes {
 		tick = 2 * time.Second
 	}
-	session := strconv.FormatInt(cmp.Or(o.Session, DefaultSession).Milliseconds(), 10)
+	session := strconv.FormatInt(cmp.Or(o.Session, defaultSession).Milliseconds(), 10)
 	lines := []string{
 		"minSessionTimeout=" + session, "maxSessionTimeout=" + session, // else 2 to 20 ticks
 		"tickTime=" + strconv.FormatInt(tick.Milliseconds(), 10),
@@ -254,16 +254,16 @@ const (
 func (o Options) program(place cluster.Place) cluster.Program {
 	data := filepath.Join(place.Data, "zookeeper")
 	java := tunedRuntime
-	if o.DefaultTimes {
+	if o.defaultTimes {
 		java = runtime
 	}
-	if o.NoForceSync {
+	if o.noForceSync {
 		java += " -Dzookeeper.forceSync=no"
 	}
 	return cluster.Program{
 		Path:      "sh",
 		Args:      []string{"-c", start, "zookeeper", data, o.configuration(place, data), strconv.Itoa(number(place, place.Node)), java},
-		Container: images.Container(image, o.Image),
+		Container: images.Container(image, o.image),
 	}
 }
 
@@ -301,7 +301,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 	var sessions errgroup.Group
 	for _, node := range c.Nodes()[1:] {
 		sessions.Go(func() error {
-			s, err := begin(ctx, c.Address(node), DefaultSession)
+			s, err := begin(ctx, c.Address(node), defaultSession)
 			if err == nil {
 				defer s.close()
 				err = s.await(ctx)
@@ -317,7 +317,7 @@ func ready(ctx context.Context, c cluster.Cluster) error {
 
 // prepare creates the workloads' parents, all or none.
 func prepare(ctx context.Context, address string) error {
-	s, err := begin(ctx, address, DefaultSession)
+	s, err := begin(ctx, address, defaultSession)
 	if err != nil {
 		return err
 	}

@@ -56,9 +56,9 @@ func TestParseOptions(t *testing.T) {
 	for text, want := range map[string]Options{
 		"":                            {},
 		"reads=sync,session=2s":       {},
-		"reads=plain":                 {PlainReads: true},
-		"timeouts=default,session=1s": {DefaultTimes: true, Session: time.Second},
-		"image=zookeeper:3.9":         {Image: "zookeeper:3.9"},
+		"reads=plain":                 {plainReads: true},
+		"timeouts=default,session=1s": {defaultTimes: true, Session: time.Second},
+		"image=zookeeper:3.9":         {image: "zookeeper:3.9"},
 	} {
 		got, err := ParseOptions(text)
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
@@ -144,7 +144,7 @@ func TestSession(t *testing.T) {
 	for wish, options := range map[time.Duration]Options{
 		minSession:     {Session: minSession},
 		maxSession:     {Session: maxSession},
-		DefaultSession: {DefaultTimes: true},
+		defaultSession: {defaultTimes: true},
 	} {
 		t.Run(options.String(), func(t *testing.T) {
 			t.Parallel()
@@ -240,7 +240,7 @@ func TestMinority(t *testing.T) {
 				return err
 			}
 			follower := c.Nodes()[(slices.Index(c.Nodes(), leads)+1)%3]
-			plain := connect(Options{PlainReads: true}, follower)
+			plain := connect(Options{plainReads: true}, follower)
 			synced = connect(Options{}, follower)
 			last += 2
 			if err := plain.Write(ctx, "x", last-1); err != nil {
