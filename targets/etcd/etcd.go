@@ -48,8 +48,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/internal/trial/traits"
 	"github.com/rashomon-io/rashomon/targets/images"
+	"github.com/rashomon-io/rashomon/targets/internal/options"
 	"github.com/rashomon-io/rashomon/targets/internal/published"
-	"github.com/rashomon-io/rashomon/targets/options"
 )
 
 // server is etcd in the version that the user names. Its module replaces others, so that its

@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
-	"github.com/rashomon-io/rashomon/targets/options"
+	"github.com/rashomon-io/rashomon/targets/internal/options"
 )
 
 // named is FILE or FILE:OPTIONS. The file's path may have colons, too.

@@ -34,8 +34,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/targets/internal/options"
 	"github.com/rashomon-io/rashomon/targets/internal/sqlclient"
-	"github.com/rashomon-io/rashomon/targets/options"
 	"github.com/rashomon-io/rashomon/workloads/sqltxn"
 )
 

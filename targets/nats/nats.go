@@ -45,8 +45,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/internal/trial/traits"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
+	"github.com/rashomon-io/rashomon/targets/internal/options"
 	"github.com/rashomon-io/rashomon/targets/internal/published"
-	"github.com/rashomon-io/rashomon/targets/options"
 )
 
 // server returns the NATS server. Like etcd, it runs in the simulation if the user names its version.

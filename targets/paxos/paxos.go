@@ -57,7 +57,7 @@ import (
 	"github.com/rashomon-io/rashomon/targets/internal/consensus"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
-	"github.com/rashomon-io/rashomon/targets/options"
+	"github.com/rashomon-io/rashomon/targets/internal/options"
 )
 
 const name = "paxos"

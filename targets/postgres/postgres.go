@@ -53,8 +53,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/targets/internal/options"
 	"github.com/rashomon-io/rashomon/targets/internal/sqlclient"
-	"github.com/rashomon-io/rashomon/targets/options"
 	"github.com/rashomon-io/rashomon/workloads/sqltxn"
 )
 

@@ -40,7 +40,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
-	"github.com/rashomon-io/rashomon/targets/options"
+	"github.com/rashomon-io/rashomon/targets/internal/options"
 )
 
 const (

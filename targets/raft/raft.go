@@ -38,7 +38,7 @@ import (
 	"github.com/rashomon-io/rashomon/targets/internal/consensus"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
-	"github.com/rashomon-io/rashomon/targets/options"
+	"github.com/rashomon-io/rashomon/targets/internal/options"
 )
 
 // Options are what a user can choose. The zero Options is a correct system.

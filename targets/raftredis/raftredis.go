@@ -42,7 +42,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/targets/internal/consensus"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
-	"github.com/rashomon-io/rashomon/targets/options"
+	"github.com/rashomon-io/rashomon/targets/internal/options"
 	"github.com/rashomon-io/rashomon/targets/redis"
 )
 
