@@ -10,11 +10,11 @@
 //   - [github.com/rashomon-io/rashomon/rashomontest] runs trials, hunts and comparisons.
 //   - [github.com/rashomon-io/rashomon/rashomontest/containers] runs the nodes in containers.
 //   - [github.com/rashomon-io/rashomon/workloads] lists a client's methods for sets, queues, transactions and more.
-//   - [github.com/rashomon-io/rashomon/harness] and [github.com/rashomon-io/rashomon/nemesis] add membership
-//     changes, upgrades and custom faults.
+//   - [github.com/rashomon-io/rashomon/harness] and [github.com/rashomon-io/rashomon/nemesis] add hand-written
+//     targets and custom faults.
 //   - [github.com/rashomon-io/rashomon/checker] checks a history without a cluster.
 //
-// The other packages hold the types that these refer to, the built-in targets, and the parts of the command.
+// The other packages hold the types that these refer to, and the built-in targets.
 // The guide begins at https://github.com/rashomon-io/rashomon/blob/main/docs/tutorial.md.
 //
 // # A custom command
@@ -44,8 +44,39 @@
 //	go run . check runs/latest
 package rashomon
 
-import "github.com/rashomon-io/rashomon/internal/command"
+import (
+	"github.com/spf13/cobra"
 
-// A Command is a command line for a set of targets, workloads and faults. All fields are
-// optional; see [command.Command].
-type Command = command.Command
+	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/internal/command"
+	"github.com/rashomon-io/rashomon/nemesis"
+)
+
+// A Command is a command line for a set of targets. The zero Command has the built-in
+// workloads and faults, and no targets.
+type Command struct {
+	// Name is the program's name in help and messages. It defaults to the name that the
+	// program was started with, such as ./mystore-trials.
+	Name string
+	// Targets are the systems that can be tested, in the order in which they are listed.
+	// targets.All has the built-in ones.
+	Targets []harness.System
+	// Workloads returns custom workloads. It must return new values on every call, because
+	// some workloads can be used for only one trial. It may be nil.
+	Workloads func() []harness.Workload
+	// Families are custom faults. Their names must differ from the built-in ones.
+	Families []nemesis.Family
+	// Commands are additional subcommands. An error from one exits with the usage code, 254,
+	// unless it is [ErrNotAsClaimed] or [ErrUndecided].
+	Commands []*cobra.Command
+}
+
+// One of [Command.Commands] returns these to exit with 1 for a violation, or with 2 for an inconclusive result.
+var (
+	ErrNotAsClaimed = command.ErrNotAsClaimed
+	ErrUndecided    = command.ErrUndecided
+)
+
+// Main runs the command line and exits with one of the codes listed in --help. Call it first
+// in main, because the harness starts this binary again to run nodes and helper processes.
+func (c Command) Main() { command.Command(c).Main() }

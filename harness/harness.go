@@ -66,9 +66,6 @@ type Trial struct {
 	// Report, if not nil, is called with the run directory once result.json is
 	// written, such as runreport.Write.
 	Report func(dir string) error
-	// Pack lets Run read a large history of registers as history.ReadPackedRun does, in a tenth of the
-	// memory. Workload.Check and the caller must then use History.Each and Run.StepsOf.
-	Pack bool
 
 	replay replaySource // set by Replay and Rerun
 	callerHolder

@@ -24,7 +24,7 @@ type partialCheck struct {
 }
 
 func (t *trialPlan) partialCheck() partialCheck {
-	return partialCheck{t.Dir, t.Workload, t.Options, t.Pack}
+	return partialCheck{t.Dir, t.Workload, t.Options, t.args.Pack}
 }
 
 // violation returns the run and its result if that breaks the claim. It also works after ctx has ended.

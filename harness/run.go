@@ -162,7 +162,7 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 		}
 	}()
 	defer live.To(t.Progress).Time(t.Target.String(), "checking, %.0f s …")()
-	recorded, err = history.ReadOptions{Pack: t.Pack, LeaveSteps: true}.ReadRun(t.Dir)
+	recorded, err = history.ReadOptions{Pack: t.args.Pack, LeaveSteps: true}.ReadRun(t.Dir)
 	if err == nil {
 		err = r.manifest.finish(recorded, r.measured)
 	}

@@ -32,20 +32,10 @@ type (
 	System = comparison.System
 	// A Case is what a system's clients could do during one kind of fault, and what they lost.
 	Case = comparison.Case
-	// An Uptime is the share of time in which a group of nodes served reads or writes, and its longest outage.
-	Uptime = comparison.Uptime
-	// Judged is one run in a comparison.
-	Judged = comparison.Judged
-	// A Share is Count of Of, summed over runs.
-	Share = comparison.Share
-	// A Mean is of one figure a run.
-	Mean = comparison.Mean
 	// An Interval is a confidence interval of 95 %; one run has none.
 	Interval = comparison.Interval
 	// A Schedule is what the nemesis had planned under one seed, and what became of it in each system.
 	Schedule = comparison.Schedule
-	// A ScheduledFault is one fault of the plan.
-	ScheduledFault = comparison.ScheduledFault
 )
 
 // NewComparison sums up what each system showed. If a run has no history, it reads that from the run's directory.
@@ -53,7 +43,7 @@ func NewComparison(command string, all []Tried) Comparison {
 	return Comparison(comparison.New(command, all))
 }
 
-// WriteComparison makes report.html and comparison.json in a directory, as Write
+// WriteComparison makes report.html and comparison.json in a directory, as runreport.Write
 // does. The page shows one run of each system, which it reads from the run's
 // directory, and links to the reports of all.
 func WriteComparison(dir string, c Comparison) error {

@@ -13,9 +13,7 @@ import (
 	"io"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
-	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 // An Entry is one system in a comparison.
@@ -23,13 +21,6 @@ type Entry = view.Entry
 
 // enter cleans every text of an entry.
 func enter(e Entry) view.Cleaned { return view.Enter(e) }
-
-// Write writes report.html and report.txt in a run directory. It is the same as [runreport.Write].
-func Write(dir string) error { return runreport.Write(dir) }
-
-// WriteRun writes report.html for a run that has already been read. It is the same as
-// [runreport.WriteRun].
-func WriteRun(run *history.Run, result checker.Result) error { return runreport.WriteRun(run, result) }
 
 // ReadResult reads a result.json. It refuses input that no checker wrote.
 func ReadResult(in io.Reader) (result checker.Result, err error) { return view.ReadResult(in) }

@@ -28,6 +28,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/reports/internal/comparison"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files in testdata")
@@ -327,7 +328,7 @@ func writeRun(t *testing.T, e Entry) string {
 func TestWrite(t *testing.T) {
 	dir := writeRun(t, staleRaft())
 	for range 2 { // the second time over the first report
-		if err := Write(dir); err != nil {
+		if err := runreport.Write(dir); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -353,14 +354,14 @@ func TestWriteRefusesWhatIsNoResult(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := writeRun(t, staleRaft())
-			if err := Write(dir); err != nil {
+			if err := runreport.Write(dir); err != nil {
 				t.Fatal(err)
 			}
 			before, _ := os.ReadFile(filepath.Join(dir, history.ReportFile))
 			if err := os.WriteFile(filepath.Join(dir, history.ResultFile), []byte(test.content), 0o644); err != nil {
 				t.Fatal(err)
 			}
-			if err := Write(dir); err == nil || !strings.Contains(err.Error(), test.want) {
+			if err := runreport.Write(dir); err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("got the error %v, want one with %q", err, test.want)
 			}
 			if after, _ := os.ReadFile(filepath.Join(dir, history.ReportFile)); !bytes.Equal(before, after) {
@@ -372,7 +373,7 @@ func TestWriteRefusesWhatIsNoResult(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, history.ResultFile)); err != nil {
 		t.Fatal(err)
 	}
-	if err := Write(dir); !errors.Is(err, fs.ErrNotExist) {
+	if err := runreport.Write(dir); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("got the error %v, want that there is no result", err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
-	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 // prepareCheckDir makes the directory in which the check of the paths is saved.
@@ -51,7 +51,7 @@ func saveChecked(dir string, run *history.Run, result checker.Result, hasOtherCl
 	if err := history.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {
 		return err
 	}
-	return reports.WriteRun(run, result)
+	return runreport.WriteRun(run, result)
 }
 
 // records lists what a trial has recorded in a run directory, without its results, its reports and the nodes' data.

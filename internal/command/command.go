@@ -40,27 +40,16 @@ const (
 	exitCrash     = 255
 )
 
-// A Command is a command line for a set of targets. The zero Command has the built-in
-// workloads and faults, and no targets.
+// A Command is a rashomon.Command, which documents it.
 type Command struct {
-	// Name is the program's name in help and messages. It defaults to the name that the
-	// program was started with, such as ./mystore-trials.
-	Name string
-	// Targets are the systems that can be tested, in the order in which they are listed.
-	// targets.All has the built-in ones.
-	Targets []harness.System
-	// Workloads returns custom workloads. It must return new values on every call, because
-	// some workloads can be used for only one trial. It may be nil.
+	Name      string
+	Targets   []harness.System
 	Workloads func() []harness.Workload
-	// Families are custom faults. Their names must differ from the built-in ones.
-	Families []nemesis.Family
-	// Commands are additional subcommands. An error from one exits with the usage code, 254,
-	// unless it is ErrNotAsClaimed or ErrUndecided.
-	Commands []*cobra.Command
+	Families  []nemesis.Family
+	Commands  []*cobra.Command
 }
 
-// Main runs the command line and exits with one of the codes listed in --help. Call it first
-// in main, because the harness starts this binary again to run nodes and helper processes.
+// Main runs the command line and exits.
 func (c Command) Main() {
 	docker.Main()
 	kubernetes.Main()

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 // defaultFixCheckLimit is the default of run's --confirm-for.
@@ -31,7 +32,7 @@ const defaultFixCheckLimit = 5 * time.Minute
 // open opens a failed run for a command.
 func (c Command) open(command *cobra.Command, dir string, name anomaly.Name) (*failedrun.Run, error) {
 	return failedrun.Open(command.Context(), dir, failedrun.Options{
-		Anomaly: name, Catalog: c.catalog(), Report: reports.Write, Progress: command.ErrOrStderr(), UseAllTime: command.Flags().Changed("confirm-for"),
+		Anomaly: name, Catalog: c.catalog(), Report: runreport.Write, Progress: command.ErrOrStderr(), UseAllTime: command.Flags().Changed("confirm-for"),
 	})
 }
 
@@ -87,7 +88,7 @@ func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial ha
 			return
 		}
 		if run, err = history.ReadRun(outcome.Dir); err == nil {
-			failing, err = []reports.Entry{{Run: run, Result: outcome.Result}}, reports.Write(outcome.Dir)
+			failing, err = []reports.Entry{{Run: run, Result: outcome.Result}}, runreport.Write(outcome.Dir)
 		}
 	}, failed...)
 	if len(failing) > 0 {

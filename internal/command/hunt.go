@@ -20,7 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/search/mix"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
-	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 // variesBySeed is the default that the help shows for the flags in variedFlags.
@@ -114,7 +114,7 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	}
 	options := hunting.Options{
 		Catalog: f.of.catalog(), For: f.length, Parallel: f.parallel, KeepGoing: f.keepGoing, Shrink: f.shrink, RepeatEvery: f.repeatEvery,
-		Dir: cmp.Or(f.dir, "runs"), Progress: command.ErrOrStderr(), Report: reports.Write,
+		Dir: cmp.Or(f.dir, "runs"), Progress: command.ErrOrStderr(), Report: runreport.Write,
 	}
 	if command.Flags().Changed("seeds") {
 		options.Seeds = f.seeds

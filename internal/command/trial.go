@@ -33,6 +33,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 	"github.com/rashomon-io/rashomon/targets/fromfile"
 )
 
@@ -303,7 +304,7 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			if err := flags.prepare(trial.Target.String() + "-" + trial.Workload.Name()); err != nil {
 				return err
 			}
-			trial.Dir, trial.Progress, trial.Report = flags.dir, command.ErrOrStderr(), reports.Write
+			trial.Dir, trial.Progress, trial.Report = flags.dir, command.ErrOrStderr(), runreport.Write
 			began := time.Now()
 			run, result, err := foreground.Run(command.Context(), described, trial)
 			if err != nil && result.Verdict == "" {

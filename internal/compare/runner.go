@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
-	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 // A runner runs the trials of one system.
@@ -92,7 +92,7 @@ func (r runner) runInWorker(ctx context.Context, trial spec.Trial, dir string) (
 		if run.NoManifest != nil {
 			return cmp.Or(run.Err, run.NoManifest)
 		}
-		err := run.Save(dir, reports.Write)
+		err := run.Save(dir, runreport.Write)
 		outcome = experiment.OutcomeOf(run, dir)
 		return err
 	})

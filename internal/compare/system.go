@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/compare/experiment"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
-	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -50,7 +50,7 @@ func Targets(newTrial func() harness.Trial, targets ...harness.Target) []System 
 			trial := withFixedTiming(newTrial())
 			trial.Target = target
 			if trial.Report == nil {
-				trial.Report = reports.Write
+				trial.Report = runreport.Write
 			}
 			return trial, nil
 		}}
@@ -80,7 +80,7 @@ func Specs(ctx context.Context, catalog spec.Catalog, described spec.Trial, prog
 	for i, target := range targets {
 		systems[i] = System{Name: target, Trial: func(seed uint64) (harness.Trial, error) {
 			trial, err := catalog.Resolve(ctx, withDefaults(spec.Trial{Target: target, Seed: seed}.Or(described)))
-			trial.Progress, trial.Report = progress, reports.Write
+			trial.Progress, trial.Report = progress, runreport.Write
 			return trial, err
 		}}
 		systems[i].asked = func() spec.Trial { return described }

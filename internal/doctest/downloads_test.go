@@ -31,6 +31,7 @@ var basicModules = []string{
 	"golang.org/x/sync",
 	"golang.org/x/sys",
 	"golang.org/x/term",
+	"golang.org/x/text",
 	"pgregory.net/rapid",
 }
 
@@ -40,7 +41,7 @@ var raceModules = []string{"github.com/florianl/go-nfqueue/v2", "github.com/goog
 // userPackages are those that users' tests import.
 var userPackages = []string{
 	"rashomontest", "rashomontest/containers", "checker", "checker/guarantees", "nemesis", "workloads",
-	"harness", "harness/assert", "harness/history", "internal/diagnose/shrink", "internal/worker/spec",
+	"harness", "harness/assert", "harness/history",
 	"harness/cluster/attach", "harness/cluster/docker", "harness/cluster/netns", "harness/cluster/process",
 	"harness/cluster/sim", "reports/runreport",
 	"targets/async", "targets/lww", "targets/paxos", "targets/raft", "targets/threepc", "targets/twopc",

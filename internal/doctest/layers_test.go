@@ -7,45 +7,47 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
-	"strconv"
+	"slices"
 	"strings"
 	"testing"
 )
 
 const module = "github.com/rashomon-io/rashomon"
 
-// layers maps each directory that the table in docs/maintainers/architecture.md names to its layer. A directory's layer includes
-// the directories below it, unless the table names those too.
-type layers map[string]int
+// layers are the folders that the first table of docs/maintainers/architecture.md lists, from the top down. Each includes the
+// folders below it, unless the table names those too. A name that ends in /* means only those below.
+type layers []string
 
-func readLayers(t *testing.T) layers {
+func readLayers(t *testing.T) (folders layers) {
 	text, err := os.ReadFile(filepath.Join(root, "docs/maintainers/architecture.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := layers{}
-	for _, row := range regexp.MustCompile(`(?m)^\| (\d+) \|[^|]*\|(.*)\|$`).FindAllStringSubmatch(string(text), -1) {
-		for _, span := range codeSpan.FindAllString(row[2], -1) {
+	_, table, _ := strings.Cut(string(text), "|---|---|\n")
+	table, _, _ = strings.Cut(table, "\n\n")
+	for row := range strings.Lines(table) {
+		for _, span := range codeSpan.FindAllString(strings.Split(row, "|")[1], -1) {
 			dir := strings.Trim(span, "`")
 			if _, err := os.Stat(filepath.Join(root, strings.TrimSuffix(dir, "/*"))); err != nil {
-				t.Errorf("the table of layers names %s: %v", dir, err)
+				t.Errorf("the table of folders names %s: %v", dir, err)
 			}
-			table[dir], _ = strconv.Atoi(row[1])
+			folders = append(folders, dir)
 		}
 	}
-	return table
+	return folders
 }
 
-// of returns 0 for a directory that is in no layer.
-func (l layers) of(dir string) int {
-	for l[dir] == 0 && path.Dir(dir) != "." {
+// depthOf returns the position of a directory's folder, or -1 if it is in none.
+func (l layers) depthOf(dir string) int {
+	for {
+		if i := slices.Index(l, dir); i >= 0 || path.Dir(dir) == "." {
+			return i
+		}
 		dir = path.Dir(dir)
-		if l[dir+"/*"] > 0 {
-			return l[dir+"/*"]
+		if i := slices.Index(l, dir+"/*"); i >= 0 {
+			return i
 		}
 	}
-	return l[dir]
 }
 
 func TestImportsFollowTheLayers(t *testing.T) {
@@ -63,15 +65,15 @@ func TestImportsFollowTheLayers(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		layer := table.of(path.Dir(name))
-		if layer == 0 {
-			t.Errorf("%s is in no layer of docs/maintainers/architecture.md", name)
+		depth := table.depthOf(path.Dir(name))
+		if depth < 0 {
+			t.Errorf("%s is in no folder of docs/maintainers/architecture.md", name)
 		}
 		for _, imported := range file.Imports {
 			if dir, ours := strings.CutPrefix(strings.Trim(imported.Path.Value, `"`), module+"/"); ours {
 				imports++
-				if table.of(dir) > layer {
-					t.Errorf("%s, in layer %d, imports %s, in layer %d", name, layer, dir, table.of(dir))
+				if table.depthOf(dir) < depth {
+					t.Errorf("%s imports %s, which is listed above it", name, dir)
 				}
 			}
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -118,7 +119,7 @@ func (p *player) try(ctx context.Context, setup Setup, seed uint64, name, comman
 		Nodes: setup.Nodes, Rate: cmp.Or(setup.Rate, 200), Seed: seed,
 		Quiet: time.Second, Duration: cmp.Or(setup.Duration, 5*time.Second), Recovery: cmp.Or(setup.Recovery, time.Second),
 		Timeout: 500 * time.Millisecond,
-		Dir:     filepath.Join(p.dir, name), Command: command, Report: reports.Write,
+		Dir:     filepath.Join(p.dir, name), Command: command, Report: runreport.Write,
 	})
 	switch {
 	case ctx.Err() != nil:

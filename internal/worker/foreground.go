@@ -47,7 +47,8 @@ func (f Foreground) Repeats() bool { return f.binary.Repeats || overlay.Repeats(
 
 // Run is like [harness.Run] for a trial that was resolved from described, and has a Dir, a Progress and a Report.
 func (f Foreground) Run(ctx context.Context, described spec.Trial, trial harness.Trial) (*history.Run, checker.Result, error) {
-	trial.Pack = ChecksPacked(trial.Workload)
+	pack := ChecksPacked(trial.Workload)
+	caller.Of(&trial).Pack = pack
 	if f.binary.Path == "" {
 		caller.Of(&trial).MayLackDeletes = mayLackDeletes(ctx, trial)
 		return harness.Run(ctx, trial)
@@ -75,7 +76,7 @@ func (f Foreground) Run(ctx context.Context, described spec.Trial, trial harness
 	if failed := trial.Report(trial.Dir); failed != nil {
 		err = errors.Join(fmt.Errorf("write the report for %s: %w", trial.Dir, failed), err)
 	}
-	run, failed := history.ReadOptions{Pack: trial.Pack, LeaveSteps: true}.ReadRun(trial.Dir)
+	run, failed := history.ReadOptions{Pack: pack, LeaveSteps: true}.ReadRun(trial.Dir)
 	if failed != nil {
 		return nil, checker.Result{}, errors.Join(err, failed)
 	}

@@ -91,7 +91,7 @@ func (r Runner) run(ctx context.Context, described order, dir string) (checker.R
 	if described.Foreground {
 		trial.Progress = os.Stderr
 	}
-	trial.Pack = ChecksPacked(trial.Workload)
+	args.Pack = ChecksPacked(trial.Workload)
 	args.Temporary = !described.Foreground
 	args.Secrets = secrets.Announcing(os.Stdout)
 	args.Aging = described.Aging

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/nemesis"
-	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 // Each kind of step gets a secret in its command, repeats it, and fails.
@@ -51,7 +51,7 @@ func TestNoKindOfStepShowsItsSecret(t *testing.T) {
 				t.Fatal(err)
 			}
 			var printed strings.Builder
-			trial.Progress, trial.Report, trial.Duration, trial.Rate = &printed, reports.Write, 400*time.Millisecond, 20
+			trial.Progress, trial.Report, trial.Duration, trial.Rate = &printed, runreport.Write, 400*time.Millisecond, 20
 			trial.Timeouts = harness.Timeouts{Recovery: time.Second, Membership: time.Second, Settle: trial.Timeouts.Settle}
 			ctx := t.Context()
 			if neverStarts := name == "ready" || name == "health"; neverStarts {

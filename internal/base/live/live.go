@@ -1,7 +1,5 @@
 // Package live tells how work goes that takes long: in a terminal, in a line below all others that
 // is drawn again and again; elsewhere, in a line now and then.
-//
-// Deprecated: For Rashomon's own use.
 package live
 
 import (

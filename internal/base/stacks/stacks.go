@@ -35,7 +35,7 @@ type Group struct {
 type Frame struct{ Function, Place string }
 
 // isLibrary matches the functions through which programs block.
-var isLibrary = regexp.MustCompile(`^(runtime|sync|time|internal|context|io|bufio|net|os|syscall|java|jdk|sun)[./]|/rashomon/(harness/cluster|internal/node/env)/`)
+var isLibrary = regexp.MustCompile(`^(runtime|sync|time|internal|context|io|bufio|net|os|syscall|java|jdk|sun)[./]|/rashomon/(harness/cluster/|internal/node/env\.)`)
 
 // Where returns the innermost frame that is not the standard library's, or else the outermost one.
 func (g Group) Where() Frame {

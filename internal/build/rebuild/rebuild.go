@@ -55,8 +55,6 @@ type Kind struct {
 }
 
 // Own is the package of the running binary. The command takes the place of this module's own.
-//
-// Deprecated: For Rashomon's own use.
 func Own(ctx context.Context, command string) (Program, error) {
 	info, known := debug.ReadBuildInfo()
 	if !known || info.Main.Path == Module {
@@ -289,8 +287,6 @@ func complaint(output []byte) string {
 // Sources returns the root of the sources that this program was built from: a
 // checkout, or a directory in the module cache. If the program does not know, the
 // toolchain does: by the version that go install recorded, or in a module that requires them.
-//
-// Deprecated: For Rashomon's own use.
 func Sources(ctx context.Context) (string, error) {
 	_, file, _, _ := runtime.Caller(0) // relative if built with -trimpath
 	root := filepath.Join(file, "../../../..")

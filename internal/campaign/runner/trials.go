@@ -16,7 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/search/mix"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/worker"
-	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 // savedRuns is the number of run directories that are saved for each cell and cause of failure.
@@ -119,5 +119,5 @@ func saveRun(dir string, trial trialloop.Run) error {
 	if err := os.RemoveAll(dir); err != nil {
 		return err
 	}
-	return trial.Save(dir, reports.Write)
+	return trial.Save(dir, runreport.Write)
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/results/campaign"
 	"github.com/rashomon-io/rashomon/internal/testtier/chromium"
-	"github.com/rashomon-io/rashomon/reports"
+	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
 func TestMain(m *testing.M) { chromium.Main(m) }
@@ -44,7 +44,7 @@ func keep(t *testing.T, dir, options string, seed uint64) {
 	if err := history.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {
 		t.Fatal(err)
 	}
-	if err := reports.WriteRun(run, result); err != nil {
+	if err := runreport.WriteRun(run, result); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -220,7 +220,11 @@ func (s *Session) Caller(node string) string {
 // isOwn reports whether a function is neither the standard library's nor the harness's.
 func isOwn(function string) bool {
 	const module = "github.com/rashomon-io/rashomon/"
-	for _, prefix := range [...]string{module + "harness/cluster", module + "harness/internal", module + "harness.", module + "internal/node/inspect", module + "internal/node/logs", module + "internal/node/env", module + "internal/trial/settle", "golang.org/x/sys/"} {
+	harness := [...]string{
+		module + "harness/cluster", module + "harness/internal", module + "harness.",
+		module + "internal/node/", module + "internal/trial/settle", "golang.org/x/sys/",
+	}
+	for _, prefix := range harness {
 		if strings.HasPrefix(function, prefix) {
 			return false
 		}

@@ -23,6 +23,10 @@ type Args struct {
 	// Cutoff, if not zero, is when the test that has started this worker will interrupt it.
 	Cutoff time.Time
 
+	// Pack lets the trial read a large history of registers as history.ReadPackedRun does, in a tenth of the
+	// memory. The workload's Check and the caller must then use History.Each and Run.StepsOf.
+	Pack bool
+
 	// MayLackDeletes means that a hunt may have set Deletes without knowing whether the client offers them.
 	MayLackDeletes bool
 

@@ -82,8 +82,6 @@ type Pool struct {
 // that takes longer than the limit, in real time, is given up: its error is a *Death, and what
 // its goroutines did is in CrashFile. When ctx ends, what is running ends early, and its
 // error is ctx's.
-//
-// Deprecated: For Rashomon's own use. Run many trials with package hunt.
 func New(ctx context.Context, binary Binary, ahead int, limit time.Duration) (*Pool, error) {
 	room, err := makeRoom()
 	if err != nil {
@@ -208,8 +206,6 @@ func findAnswer(output []byte) (a answer, found bool) {
 
 // Receive reads one order from a pool, calls run with it and writes the result. The process should
 // then exit. Anything else that the process writes to out is ignored.
-//
-// Deprecated: For Rashomon's own use. Run many trials with package hunt.
 func Receive(ctx context.Context, in, out *os.File, run func(context.Context, Order) (checker.Result, error)) error {
 	orders := json.NewDecoder(in)
 	var room string

@@ -11,8 +11,6 @@
 // so nobody else can speak to it and no partition cuts it off. It is a dead
 // man's switch: when its input ends, because the harness closed it or died, the
 // agent undoes everything and exits.
-//
-// Deprecated: For Rashomon's own use. Inject faults with package nemesis.
 package agent
 
 import (

@@ -1,6 +1,4 @@
 // Package gateway runs an S3-compatible server for tests, which checks signatures: the one of rclone serve s3.
-//
-// Deprecated: For Rashomon's own use.
 package gateway
 
 import (

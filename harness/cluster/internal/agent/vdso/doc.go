@@ -102,6 +102,4 @@
 // such as sem_timedwait's, fire when the right clock says so. If the monotonic clock is
 // wrong as well, absolute deadlines on it are, and C programs and JVMs may sleep too
 // long or not at all; Go's timers follow the wrong clock.
-//
-// Deprecated: For Rashomon's own use. Inject clock faults with package nemesis.
 package vdso
