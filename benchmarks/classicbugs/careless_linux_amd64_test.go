@@ -22,8 +22,8 @@ func huntCareless(t *testing.T, mistake string, flags ...string) (output, verdic
 
 func TestLeaks(t *testing.T) {
 	testtier.Nightly(t, "hunts, and then simulates six minutes")
-	leak := regexp.MustCompile(`added \d+ (\w+) on .* by main.watch \(main.go:\d+\). If that is intended, add claims: {allow: \[leak\]}|$`)
-	for mistake, want := range map[string]string{"goroutine": "goroutines", "descriptor": "descriptors", "timeout": ""} {
+	leak := regexp.MustCompile(`added \d+ (\w+) on .* by main\.\S+ \(main.go:\d+\). If that is intended, add claims: {allow: \[leak\]}|$`)
+	for mistake, want := range map[string]string{"goroutine": "goroutines", "descriptor": "descriptors", "accepted": "descriptors", "timeout": ""} {
 		output, verdict := huntCareless(t, mistake, "--world=sim")
 		found := leak.FindStringSubmatch(strings.Join(strings.Fields(output), " "))[1]
 		if strings.HasPrefix(verdict, "PASS") != (want == "") || found != want || strings.Contains(output, "not tested: leaks") {
@@ -31,6 +31,19 @@ func TestLeaks(t *testing.T) {
 		}
 	}
 	if output, verdict := huntCareless(t, "goroutine", "--world=sim", "--allow=leak"); !strings.HasPrefix(verdict, "PASS") {
+		t.Error(output)
+	}
+}
+
+// After each pause, the example's nodes keep more connections in their pools, and so their peers have more accepted ones.
+func TestPoolsOfPeersAreNoLeak(t *testing.T) {
+	testtier.Nightly(t, "hunts, and then simulates six minutes")
+	file, err := filepath.Abs("../../examples/files/gostore.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"hunt", file, "--seed=1", "--seeds=20", "--nodes=3", "--duration=1s", "--rate=50", "--nemesis=kill,pause", "--world=sim"}
+	if output, verdict := execute(t, buildCommand(t), t.TempDir(), args...); !strings.HasPrefix(verdict, "PASS") {
 		t.Error(output)
 	}
 }

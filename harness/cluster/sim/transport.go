@@ -129,6 +129,12 @@ func (s *stream) State() sockets.StreamState {
 	return state
 }
 
+func (s *stream) KeptByDialer() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.accepted && s.other.over == nil
+}
+
 func (s *stream) TryWrite(p []byte) (n int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

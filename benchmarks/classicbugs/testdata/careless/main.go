@@ -31,8 +31,28 @@ func main() {
 	if mistake == "uptime" {
 		time.AfterFunc(5*time.Minute, func() { panic("the uptime has overflowed") })
 	}
-	log.Fatal(http.ListenAndServe(listen, handler))
+	listener, err := net.Listen("tcp", listen)
+	if err != nil {
+		log.Fatal(err)
+	}
+	if mistake == "accepted" {
+		listener = keeper{listener}
+	}
+	log.Fatal(http.Serve(listener, handler))
 }
+
+// A keeper never closes the connections that it accepts.
+type keeper struct{ net.Listener }
+
+func (k keeper) Accept() (net.Conn, error) {
+	conn, err := k.Listener.Accept()
+	broken = append(broken, conn)
+	return kept{conn}, err
+}
+
+type kept struct{ net.Conn }
+
+func (kept) Close() error { return nil }
 
 func serve(w http.ResponseWriter, r *http.Request, mistake string) {
 	if mistake == "race" {

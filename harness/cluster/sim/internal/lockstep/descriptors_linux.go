@@ -36,12 +36,17 @@ func (p *Process) trackDescriptors(c *call) {
 
 // Census returns the program's stack traces, followed by a line for each file and connection that its own code has
 // opened and not closed. It returns nil if the program is not running.
+//
+// It leaves out accepted connections that their dialers keep open, as pools do. If those are a leak, it is the dialer's.
 func (p *Process) Census() []byte {
 	text := p.Stacks()
 	if text == nil {
 		return nil
 	}
 	for _, fd := range slices.Sorted(maps.Keys(p.descriptors)) {
+		if p.kernel.Sockets().KeptByDialer(int(fd)) {
+			continue
+		}
 		s := p.site(int(p.descriptors[fd].site - 1))
 		origin := inspect.DescribeCall(string(s.Function.Bytes[:s.Function.Length]), string(s.File.Bytes[:s.File.Length]), int(s.Line))
 		text = census.Descriptor{Serial: p.descriptors[fd].serial, Origin: origin}.Append(text)

@@ -46,6 +46,8 @@ type Stream interface {
 	// Abort resets the connection.
 	Abort()
 	SetTimeouts(Timeouts)
+	// KeptByDialer reports whether the other end has opened the connection and not closed it, whatever this end knows of that.
+	KeptByDialer() bool
 }
 
 // A StreamState is what has arrived at a Stream.

@@ -87,6 +87,12 @@ func (t *Table) Room(fd int) int {
 	return 0
 }
 
+// KeptByDialer reports whether a descriptor is an accepted connection whose other end is still open.
+func (t *Table) KeptByDialer(fd int) bool {
+	s := t.own(fd)
+	return s != nil && s.stream != nil && s.stream.KeptByDialer()
+}
+
 // own returns the socket of a descriptor of this table, or nil.
 func (t *Table) own(fd int) *socket {
 	if s := t.stack.sockets[fd]; s != nil && s.owner == t {
