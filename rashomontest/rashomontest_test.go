@@ -216,9 +216,10 @@ func TestLinksFewModules(t *testing.T) {
 	}
 }
 
-// direct is a cluster that has only addresses.
+// direct is a cluster of one node, which has only an address.
 type direct struct{ cluster.Cluster }
 
+func (direct) Nodes() []cluster.Node            { return cluster.Names(1) }
 func (direct) Address(node cluster.Node) string { return "direct-" + node }
 
 // An address that Setup passes on must lead over the links that faults cut.

@@ -30,7 +30,8 @@ type web struct {
 	address string
 }
 
-func (w web) Address(cluster.Node) string { return w.address }
+func (web) State(cluster.Node) cluster.State { return cluster.Running }
+func (w web) Address(cluster.Node) string    { return w.address }
 func (web) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", address)
 }

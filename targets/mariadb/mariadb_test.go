@@ -32,7 +32,7 @@ func TestParseOptions(t *testing.T) {
 		"innodb_snapshot_isolation=on":                                          {snapshot: true},
 	} {
 		got, err := ParseOptions(text)
-		if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		if diff := cmp.Diff(want, got, cmp.AllowUnexported(Options{})); diff != "" || err != nil {
 			t.Errorf("%q: %v %s", text, err, diff)
 		}
 	}

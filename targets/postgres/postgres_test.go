@@ -28,7 +28,7 @@ func TestParseOptions(t *testing.T) {
 		"isolation=repeatable-read,image=elsewhere/postgres:17.4": {isolation: sql.LevelRepeatableRead, image: "elsewhere/postgres:17.4"},
 	} {
 		got, err := ParseOptions(text)
-		if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		if diff := cmp.Diff(want, got, cmp.AllowUnexported(Options{})); diff != "" || err != nil {
 			t.Errorf("%q: %v %s", text, err, diff)
 		}
 	}

@@ -24,7 +24,7 @@ func TestParseOptions(t *testing.T) {
 		"image=rabbitmq:3.13":                               {image: "rabbitmq:3.13"},
 	} {
 		got, err := ParseOptions(text)
-		if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		if diff := cmp.Diff(want, got, cmp.AllowUnexported(Options{})); diff != "" || err != nil {
 			t.Errorf("%q: %v %s", text, err, diff)
 		}
 	}

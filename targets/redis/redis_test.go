@@ -26,7 +26,7 @@ func TestParseOptions(t *testing.T) {
 		"image=redis:8,wait=1":           {image: "redis:8", wait: 1},
 	} {
 		got, err := ParseOptions(text)
-		if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		if diff := cmp.Diff(want, got, cmp.AllowUnexported(Options{})); diff != "" || err != nil {
 			t.Errorf("%q: %v %s", text, err, diff)
 		}
 	}
@@ -58,7 +58,7 @@ func FuzzParseOptions(f *testing.F) {
 			return
 		}
 		again, err := ParseOptions(options.String())
-		if diff := cmp.Diff(options, again); diff != "" || err != nil {
+		if diff := cmp.Diff(options, again, cmp.AllowUnexported(Options{})); diff != "" || err != nil {
 			t.Errorf("%q became %q: %v %s", text, options, err, diff)
 		}
 	})

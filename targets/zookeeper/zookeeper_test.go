@@ -61,11 +61,11 @@ func TestParseOptions(t *testing.T) {
 		"image=zookeeper:3.9":         {image: "zookeeper:3.9"},
 	} {
 		got, err := ParseOptions(text)
-		if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		if diff := cmp.Diff(want, got, cmp.AllowUnexported(Options{})); diff != "" || err != nil {
 			t.Errorf("%q: %v %s", text, err, diff)
 		}
 		again, err := ParseOptions(got.String())
-		if diff := cmp.Diff(want, again); diff != "" || err != nil {
+		if diff := cmp.Diff(want, again, cmp.AllowUnexported(Options{})); diff != "" || err != nil {
 			t.Errorf("%q again: %v %s", got, err, diff)
 		}
 	}

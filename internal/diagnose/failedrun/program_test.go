@@ -12,7 +12,7 @@ import (
 func TestOldRunsNameTheirTestInTheCommand(t *testing.T) {
 	want := caller.Call{
 		Name: "TestStore/v1.2_(it's)", Flags: []string{"-bug=x y"},
-		Test: project.Test{Package: "example.com/kv", Hunt: true, Call: 2, Tags: "a,b"},
+		Test: project.Test{Package: "example.com/kv", Call: 2, Tags: "a,b"},
 	}
 	const command = `RASHOMON_TRIAL='{"check":2,"seed":7}' go test example.com/kv -run '^TestStore$/^v1\.2_\(it'\''s\)$' -tags a,b -args '-bug=x y'`
 	if got, ok := (&Run{Manifest: history.Manifest{Command: command}}).Test(); !ok || !reflect.DeepEqual(got, want) {
