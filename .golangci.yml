@@ -18,8 +18,6 @@ linters:
       - path: vdso/hook_linux_.*\.go # functions in assembly, which are data
         linters: [unused]
         text: func hook
-      - linters: [staticcheck] # names that are deprecated only for other modules
-        text: "SA1019: .*For Rashomon's own use"
 formatters:
   enable:
     - gofmt

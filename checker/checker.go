@@ -11,12 +11,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/models/model"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/trial"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/analysis/replicas"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -175,7 +175,7 @@ func (m Model) malformed(operations []history.Operation) string {
 			continue
 		}
 		return fmt.Sprintf("operation %d (p%d %q %q at %s) %s, so the %s model cannot check this history",
-			i+1, o.Process, o.Kind, o.Key, sentence.Seconds(o.Invoke), problem, m.name)
+			i+1, o.Process, o.Kind, o.Key, timespan.InSeconds(o.Invoke), problem, m.name)
 	}
 	return ""
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -52,7 +53,7 @@ func corruptRead(run *history.Run, o history.Operation, total int) anomaly.Viola
 		what += " of " + teller.Name(o.Kind)
 	}
 	text := fmt.Sprintf("p%d's %s%s%s returned data that no client wrote: %s",
-		o.Process, what, sentence.Through(&o), teller.At(o.Complete), sentence.Clip(corrupt.Detail(&o), sentence.QuoteBytes))
+		o.Process, what, sentence.Through(&o), teller.At(o.Complete), oneline.Clip(corrupt.Detail(&o), oneline.QuoteBytes))
 	if total > 1 {
 		text += fmt.Sprintf(" (one of %d corrupt reads)", total)
 	}

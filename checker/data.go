@@ -9,11 +9,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
-	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
@@ -97,7 +97,7 @@ func (d dataCheck) waitAdvice(v anomaly.Violation, waited time.Duration) string 
 	switch {
 	case d.holdsNone: // The check of deferred work names its own wait.
 	case d.report == nil || d.report.MayArrive(v.Key):
-		return " " + phrases.WaitLonger(sentence.Seconds(waited))
+		return " " + marks.WaitLonger(timespan.InSeconds(waited))
 	case d.report.Conflicts(v.Key):
 		return " The replicas received both writes and kept different ones, so they need a rule that resolves conflicts."
 	}

@@ -21,6 +21,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/models/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 const (
@@ -217,7 +219,7 @@ func meanwhile(run *history.Run, v anomaly.Violation) (all []porcupine.Annotatio
 		}
 		all = append(all, porcupine.Annotation{
 			Tag: inert(cmp.Or(f.Family, string(f.Type))), Start: int64(max(f.Begin, began)), End: int64(v.At()),
-			Description: inert(strings.Join(f.Nodes, " ")), Details: inert(fmt.Sprintf("%s %s since %s", f.Shape, f.Detail, sentence.Seconds(f.Begin))),
+			Description: inert(strings.Join(f.Nodes, " ")), Details: inert(fmt.Sprintf("%s %s since %s", f.Shape, f.Detail, timespan.InSeconds(f.Begin))),
 		})
 	}
 	return all
@@ -247,7 +249,7 @@ func harmless(model porcupine.Model) porcupine.Model {
 
 // inert is a text without markup: Porcupine's page takes some for HTML.
 func inert(text string) string {
-	return strings.NewReplacer("<", "‹", ">", "›", "&", "+").Replace(sentence.Clip(sentence.OneLine(text), 200))
+	return strings.NewReplacer("<", "‹", ">", "›", "&", "+").Replace(oneline.Clip(sentence.OneLine(text), 200))
 }
 
 // locked lets Porcupine's page run its own script, and ask for nothing.

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/formats/load"
 )
@@ -115,7 +116,7 @@ func owesResult(d driverrun.Run) bool {
 func failedCheck(runs []driverrun.Run, d driverrun.Run) anomaly.Violation {
 	v := anomaly.Violation{
 		Anomaly: anomaly.CheckFailed, Time: max(d.Invoke, d.Complete), Witness: []history.Operation{d.Operation},
-		Sentence: fmt.Sprintf("The driver %q failed at %s: %s.", d.Key, sentence.Seconds(d.Complete), sentence.OneLine(d.Problem())),
+		Sentence: fmt.Sprintf("The driver %q failed at %s: %s.", d.Key, timespan.InSeconds(d.Complete), sentence.OneLine(d.Problem())),
 	}
 	if d.Purpose == driverrun.Scenario {
 		v.Sentence = sentence.OneLine(d.Failure)

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/models/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -117,6 +118,6 @@ func (p *partition) late(name anomaly.Name, earlier, o placed) anomaly.Violation
 	faults := sentence.Faults(p.run, sentence.SpanOf(model.Pointers(witness)...), o.Node, earlier.Node)
 	return anomaly.Violation{Anomaly: name, Key: o.Key, Witness: witness, Circumstances: faults, Sentence: fmt.Sprintf(
 		"p%d's %s%s at %s has position %d, although p%d's %s%s had returned position %d before it began%s.",
-		o.Process, o.Kind, sentence.Through(o.Operation), sentence.Seconds(o.Complete), o.position,
+		o.Process, o.Kind, sentence.Through(o.Operation), timespan.InSeconds(o.Complete), o.position,
 		earlier.Process, earlier.Kind, sentence.Through(earlier.Operation), earlier.position, faults)}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/simulate"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/formats/jepsen"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -123,7 +124,7 @@ func TestInitialValueSurvivesExport(t *testing.T) {
 	if err := jepsen.Write(&exported, &history.Run{History: first}); err != nil {
 		t.Fatal(err)
 	}
-	if err := history.WriteHistory(&saved, first); err != nil {
+	if err := runfiles.WriteHistory(&saved, first); err != nil {
 		t.Fatal(err)
 	}
 	loaded, err := history.ReadHistory(&saved)

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 const someOperations = "p1 n1 write x 1 [1,2] ok; p1 n1 read x -> 1 [3,4] ok;"
@@ -24,7 +25,7 @@ func TestUnknownTimeInAnOverlap(t *testing.T) {
 	again := func(until time.Duration, resumes bool) history.Event {
 		return leadership.Span{Node: "n1", From: 14 * time.Second, To: until * time.Second, Answers: 2, Resumes: resumes}.Event()
 	}
-	pause := history.Event{Time: 13200 * time.Millisecond, Type: history.Inject, Fault: 1, Family: history.FamilyPause.Name, Nodes: []string{"n1"}}
+	pause := history.Event{Time: 13200 * time.Millisecond, Type: history.Inject, Fault: 1, Family: family.Pause.Name, Nodes: []string{"n1"}}
 	resume := pause
 	resume.Time, resume.Type = 13500*time.Millisecond, history.Heal
 	for name, c := range map[string]struct {

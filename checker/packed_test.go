@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -64,7 +65,7 @@ func asJSON(t *testing.T, result Result) string {
 // written is a history's file, of which now and then the end is missing.
 func written(t *testing.T, random *rand.Rand, operations []history.Operation) []byte {
 	var file bytes.Buffer
-	if err := history.WriteHistory(&file, history.History{Operations: operations}); err != nil {
+	if err := runfiles.WriteHistory(&file, history.History{Operations: operations}); err != nil {
 		t.Fatal(err)
 	}
 	text := file.Bytes()
@@ -83,7 +84,7 @@ func read(t *testing.T, text []byte) history.History {
 }
 
 func readPacked(t *testing.T, text []byte) history.History {
-	h, err := history.ReadPacked(bytes.NewReader(text))
+	h, err := history.ReadOptions{Pack: true}.ReadHistory(bytes.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
 	}

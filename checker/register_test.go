@@ -10,10 +10,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/internal/simulate"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -215,7 +215,7 @@ func TestCheckRegister(t *testing.T) {
 			verdict: Invalid, anomaly: anomaly.PhantomRead,
 			witness: []string{"read -> 7"},
 			says: `p2 read x = 7 via n2 at 3.000 s, but p1's write of x = 7 via n1 had failed at 1.000 s ("leadership \x1b[31m\"lost\" ` +
-				strings.Repeat("é", (sentence.QuoteBytes-len("leadership \x1b[31m\"lost\" "))/2) + `", which the client reported as a definite failure).`,
+				strings.Repeat("é", (oneline.QuoteBytes-len("leadership \x1b[31m\"lost\" "))/2) + `", which the client reported as a definite failure).`,
 		},
 		{
 			name: "phantom: a later write failed",

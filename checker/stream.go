@@ -7,8 +7,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/models/stream"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // StreamLimit bounds what a Stream remembers: keys, operations under way, and
@@ -66,7 +66,7 @@ type Alarm struct {
 
 // String is the alarm in a few words: `stale read of "x" by p3, returned at 1.200 s`.
 func (a *Alarm) String() string {
-	return fmt.Sprintf("%s of %q by p%d, returned at %s", a.Anomaly, a.Key, a.Operations[0].Process, sentence.Seconds(a.At))
+	return fmt.Sprintf("%s of %q by p%d, returned at %s", a.Anomaly, a.Key, a.Operations[0].Process, timespan.InSeconds(a.At))
 }
 
 // NewStream returns a stream that has been told nothing.
@@ -94,7 +94,7 @@ func (s *Stream) Invoke(o *history.Operation) {
 		s.turnOff("p%d invokes %.40q with %d values, which is not a register operation", o.Process, o.Kind, o.Input.Len())
 		return
 	case o.Invoke < s.now || o.Invoke <= s.completed:
-		s.turnOff("p%d's invocation at %s was reported out of order, after an event at %s", o.Process, sentence.Seconds(o.Invoke), sentence.Seconds(s.now))
+		s.turnOff("p%d's invocation at %s was reported out of order, after an event at %s", o.Process, timespan.InSeconds(o.Invoke), timespan.InSeconds(s.now))
 		return
 	case busy:
 		s.turnOff("p%d invokes %q while its previous operation is still pending", o.Process, o.Kind)
@@ -153,7 +153,7 @@ func (s *Stream) Complete(o *history.Operation) {
 		s.turnOff("p%d completes %q with %d values and outcome %s, which is not a register operation", o.Process, o.Kind, o.Output.Len(), o.Outcome)
 		return
 	case o.Complete < s.now:
-		s.turnOff("p%d's completion at %s was reported out of order, after an event at %s", o.Process, sentence.Seconds(o.Complete), sentence.Seconds(s.now))
+		s.turnOff("p%d's completion at %s was reported out of order, after an event at %s", o.Process, timespan.InSeconds(o.Complete), timespan.InSeconds(s.now))
 		return
 	}
 	s.now, s.completed = o.Complete, o.Complete

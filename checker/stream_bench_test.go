@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // A feed is what clients of linearizable registers tell, made on the fly.
@@ -51,7 +52,7 @@ func newFeed(clients, keys int) *feed {
 }
 
 // operation lets some client do something, until one has completed, and tells of it.
-func (f *feed) operation(s history.Observer) {
+func (f *feed) operation(s runfiles.Observer) {
 	for {
 		f.now++
 		c := &f.clients[f.random.IntN(len(f.clients))]
@@ -160,7 +161,7 @@ func BenchmarkStream(b *testing.B) {
 // that the runtime has from the system in the end, the recorder's included.
 func BenchmarkCheckFile(b *testing.B) {
 	dir := b.TempDir()
-	recorder, err := history.NewRecorder(dir)
+	recorder, err := runfiles.NewRecorder(dir)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -179,7 +180,7 @@ func BenchmarkCheckFile(b *testing.B) {
 	}
 	defer file.Close()
 	run := &history.Run{}
-	if run.History, err = history.ReadPacked(file); err != nil {
+	if run.History, err = (history.ReadOptions{Pack: true}).ReadHistory(file); err != nil {
 		b.Fatal(err)
 	}
 	result := Check(b.Context(), run, Register, Options{Budget: Budget{Time: time.Hour}})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 func BenchmarkTransactions(b *testing.B) {
@@ -50,7 +51,7 @@ func BenchmarkTransactionsInAFile(b *testing.B) {
 		b.Fatal(err)
 	}
 	defer file.Close()
-	if err := history.WriteHistory(file, serial(b, 1_000_000, 0).History); err != nil {
+	if err := runfiles.WriteHistory(file, serial(b, 1_000_000, 0).History); err != nil {
 		b.Fatal(err)
 	}
 	before := processorTime()
@@ -58,7 +59,7 @@ func BenchmarkTransactionsInAFile(b *testing.B) {
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
 			b.Fatal(err)
 		}
-		h, err := history.ReadPacked(file)
+		h, err := history.ReadOptions{Pack: true}.ReadHistory(file)
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -3,12 +3,12 @@ package harness
 import (
 	"fmt"
 
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 // leaderOnlySetting names the way in which the user declares that only the leader serves.
 func (t *trialPlan) leaderOnlySetting() string {
-	if traits.Of(&t.Target).OfSystem {
+	if caller.TraitsOf(&t.Target).OfSystem {
 		return "System.LeaderOnly"
 	}
 	return "leader-only: true (Target.LeaderOnly)"
@@ -18,7 +18,7 @@ func (t *trialPlan) leaderOnlySetting() string {
 // main one. Embedded means that a node is a Program.Main.
 func (t *trialPlan) listenAdvice(embedded bool) func(port string) string {
 	const loopback = "if the server listens only on 127.0.0.1, make it use the whole address that it is given, or "
-	ofSystem := traits.Of(&t.Target).OfSystem
+	ofSystem := caller.TraitsOf(&t.Target).OfSystem
 	return func(port string) string {
 		switch {
 		case embedded:

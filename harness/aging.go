@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/harness/internal/readback"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/node/aging"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 const (
@@ -112,7 +112,7 @@ func (a *ager) run(ctx context.Context) (err error) {
 		}
 	}
 	defer func() {
-		if failed := history.WriteJSON(filepath.Join(a.dir, aging.StartsFile), a.progress.Starts()); failed != nil {
+		if failed := runfiles.WriteJSON(filepath.Join(a.dir, aging.StartsFile), a.progress.Starts()); failed != nil {
 			err = failed
 		}
 	}()

@@ -10,11 +10,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/node/portlinks"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // changeable returns why no node can join or leave, or nil.
 func (t *Trial) changeable() error {
-	switch _, attached := t.World.(cluster.Standing); {
+	switch _, attached := t.World.(worlds.Standing); {
 	case attached:
 		return errors.New("membership changes are not supported on an attached cluster")
 	case t.Target.Join == nil || t.Target.Leave == nil || t.Target.Members == nil:

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A bypassed error ends a trial's first attempt, so that it can start over in its Fallback.
@@ -23,7 +24,7 @@ func (t *trialPlan) checkLinks(ctx context.Context, c cluster.Cluster) error {
 	if t.Fallback == nil {
 		return nil
 	}
-	bypass, found := errors.AsType[*cluster.Bypass](c.Linked())
+	bypass, found := errors.AsType[*worlds.Bypass](c.Linked())
 	if !found {
 		return nil
 	}

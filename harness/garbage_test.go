@@ -10,15 +10,15 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/targets/lww"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
 // repeatingWorld claims to be deterministic without the patched runtime.
-type repeatingWorld struct{ cluster.Virtual }
+type repeatingWorld struct{ worlds.Virtual }
 
 func (repeatingWorld) Repeats() bool { return true }
 

@@ -31,7 +31,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
 )
 
 // A Trial is one run of one target × workload × nemesis × seed. Its zero
@@ -214,7 +213,7 @@ type Target struct {
 	declaredTraits
 }
 
-type declaredTraits = traits.Traits
+type declaredTraits = caller.TraitsHolder
 
 // String is the target's name and options: "raft reads=local".
 func (t Target) String() string {

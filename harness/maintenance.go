@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // Maintenance holds the administrative operations of a [Target]. Each is injected by the fault of the
@@ -43,7 +44,7 @@ var maintenanceFaults = []cluster.Fault{cluster.TransferFault, cluster.SnapshotF
 // canMaintain returns why the trial cannot inject a maintenance fault, or nil.
 func (t *Trial) canMaintain(fault cluster.Fault) error {
 	defined := t.Target.Maintenance.has(fault) || slices.ContainsFunc(t.Target.Roles, func(r Role) bool { return r.Maintenance.has(fault) })
-	switch _, attached := t.World.(cluster.Standing); {
+	switch _, attached := t.World.(worlds.Standing); {
 	case !defined && t.Target.File != "":
 		return fmt.Errorf(`the file of target %s has no %s step under "maintenance"`, t.Target.Name, fault)
 	case !defined:

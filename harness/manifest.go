@@ -10,8 +10,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/project"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/exact"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
 )
 
 // A manifestFile is the trial.json of one attempt.
@@ -26,7 +27,7 @@ func createManifest(t *trialPlan) (*manifestFile, error) {
 	return f, errors.Join(f.write(), t.writeReplayed(f.current))
 }
 
-func (f *manifestFile) write() error { return history.WriteManifest(f.trial.Dir, f.current) }
+func (f *manifestFile) write() error { return runfiles.WriteManifest(f.trial.Dir, f.current) }
 
 // manifest describes the plan.
 func (t *trialPlan) manifest() history.Manifest {
@@ -44,7 +45,7 @@ func (t *trialPlan) manifest() history.Manifest {
 		NoFailover:   t.Target.NoFailover,
 		LeaderOnly:   t.Target.LeaderOnly,
 		VolatileTerm: t.Target.VolatileTerm,
-		OfSystem:     traits.Of(&t.Target).OfSystem,
+		OfSystem:     caller.TraitsOf(&t.Target).OfSystem,
 
 		Roles:           t.layout.Roles,
 		ServingRoles:    t.layout.Serving,

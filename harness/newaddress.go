@@ -7,12 +7,13 @@ import (
 	"net/netip"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // canChangeAddresses returns why the trial cannot give nodes new IP addresses, or nil.
 func (t *Trial) canChangeAddresses(ctx context.Context) error {
 	const givenAddresses = "the nodes may know each other by IP address, and could then not find one that has a new address; "
-	_, attached := t.World.(cluster.Standing)
+	_, attached := t.World.(worlds.Standing)
 	switch services := t.Target.Services; {
 	case attached:
 	case services.Subnet.Required:

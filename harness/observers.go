@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/observer"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/internal/trial/settle"
 )
 
@@ -24,11 +24,11 @@ const (
 )
 
 // heartbeat returns the observations of the workload, or nil if the trial has none.
-func (t *trialPlan) heartbeat() *heartbeat.Plan {
+func (t *trialPlan) heartbeat() *capability.Heartbeat {
 	if t.args.Aging.Ages || t.idlesDuringSteps() {
 		return nil
 	}
-	return heartbeat.For(t.Workload)
+	return capability.HeartbeatOf(t.Workload)
 }
 
 func (t *trialPlan) defaultConcurrency() int {

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -117,7 +118,7 @@ type idleRestart struct{ harness.Nemesis }
 
 func (idleRestart) Play(_ context.Context, stage harness.Stage) error {
 	for _, step := range []history.EventType{history.Inject, history.Heal} {
-		stage.Record(history.Event{Type: step, Fault: 1, Family: history.FamilyKill.Name, Nodes: []string{"n2"}})
+		stage.Record(history.Event{Type: step, Fault: 1, Family: family.Kill.Name, Nodes: []string{"n2"}})
 	}
 	return nil
 }

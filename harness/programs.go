@@ -17,7 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/node/nodekind"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 // programs installs and builds what the nodes run.
@@ -86,7 +86,7 @@ func (p *programs) program(place cluster.Place) (program cluster.Program) {
 func (p *programs) install(ctx context.Context, progress func(string)) (err error) {
 	switch {
 	case p.trial.Target.Install == nil:
-	case traits.Of(&p.trial.Target).InstallBuildsClients:
+	case caller.TraitsOf(&p.trial.Target).InstallBuildsClients:
 		p.aside(func(ctx context.Context) { err = p.trial.Target.Install(ctx, p.trial.World.Name(), progress) })
 	case !p.trial.isShared():
 		err = p.guard.Do(ctx, "the target's Install", func(ctx context.Context) error { return p.trial.Target.Install(ctx, p.trial.World.Name(), progress) })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // partialCheckTimeout limits the check of an unfinished trial, for which a user or a deadline is waiting.
@@ -51,7 +52,7 @@ func (c partialCheck) endingWith(ctx context.Context, events ...history.Event) (
 func (c partialCheck) conclude(ctx context.Context) (recorded *history.Run, result checker.Result, proven bool, err error) {
 	recorded, result, proven = c.violation(ctx)
 	if proven {
-		err = history.WriteJSON(filepath.Join(c.dir, history.ResultFile), result)
+		err = runfiles.WriteJSON(filepath.Join(c.dir, history.ResultFile), result)
 	}
 	return recorded, result, proven, err
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/node/aging"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -55,7 +56,7 @@ func (w *restartWorld) Kill(_ context.Context, node cluster.Node) error {
 }
 
 func (w *restartWorld) SaveDisks(dir string) error {
-	return errors.Join(os.Mkdir(dir, 0o700), history.WriteJSON(filepath.Join(dir, "values"), w.store.values))
+	return errors.Join(os.Mkdir(dir, 0o700), runfiles.WriteJSON(filepath.Join(dir, "values"), w.store.values))
 }
 
 func (w *restartWorld) LoadDisks(dir string) error {

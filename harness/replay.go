@@ -13,8 +13,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/trial/settle"
 )
@@ -143,7 +143,7 @@ func (t Trial) replayRun(dir string, reissue bool) (Trial, error) {
 
 // replayFaults replays the events of a run with its settings.
 func (t Trial) replayFaults(dir string, reissue bool) (Trial, error) {
-	plan, err := filepath.Abs(history.PlanOf(dir))
+	plan, err := filepath.Abs(runfiles.PlanOf(dir))
 	if err != nil {
 		return t, fmt.Errorf("replay: %w", err)
 	}
@@ -159,7 +159,7 @@ func (t Trial) replayFaults(dir string, reissue bool) (Trial, error) {
 // the file if reissue is set or the run was shrunk. Otherwise it is better to generate them again: recorded
 // operations cannot react to the replies, so their final reads may be incomplete.
 func (t Trial) replayEvents(path string, reissue bool) (Trial, error) {
-	events, err := eventfile.Read(path)
+	events, err := runfiles.EventsIn(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a run that was written by hand may have none
 		return t, fmt.Errorf("replay: %w", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -68,7 +69,7 @@ func TestAShortReplayIsAPass(t *testing.T) {
 		{Process: 0, Kind: history.Write, Key: "k", Input: history.Ints(1), Invoke: 1500 * time.Millisecond, Complete: 1500 * time.Millisecond, Outcome: history.OK},
 		{Process: 1, Kind: history.Read, Key: "k", Invoke: 1600 * time.Millisecond, Complete: 1600 * time.Millisecond, Outcome: history.OK},
 	}
-	if err := history.WriteRun(dir, short); err != nil {
+	if err := runfiles.WriteRun(dir, short); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/exact"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Scheduler is a Nemesis whose faults follow from its name, its interval and the trial's seed.
@@ -82,7 +83,7 @@ func (t *Trial) declared(settings map[string]string) map[string]string {
 
 // deterministic reports whether the trial's seed determines its history.
 func (t *Trial) deterministic() bool {
-	world, ok := cmp.Or(t.World, t.Target.World).(cluster.Deterministic)
+	world, ok := cmp.Or(t.World, t.Target.World).(worlds.Deterministic)
 	return ok && world.Repeats()
 }
 
@@ -137,11 +138,11 @@ func (t *trialPlan) writeReplayed(manifest history.Manifest) error {
 	if err != nil {
 		return err
 	}
-	plan, dir := &history.Run{Manifest: manifest}, filepath.Join(t.Dir, history.PlanDir)
+	plan, dir := &history.Run{Manifest: manifest}, filepath.Join(t.Dir, runfiles.PlanDir)
 	if fixed, ok := t.Workload.(again); ok {
 		plan.History = fixed.run.History
 	}
-	if err := history.WriteRun(dir, plan); err != nil {
+	if err := runfiles.WriteRun(dir, plan); err != nil {
 		return err
 	}
 	return os.WriteFile(filepath.Join(dir, history.NemesisFile), events, 0o666)

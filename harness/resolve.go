@@ -24,7 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // These apply if neither the trial nor its target has the setting.
@@ -83,7 +83,7 @@ func resolve(ctx context.Context, trial Trial) (*trialPlan, error) {
 }
 
 func (t *resolver) validateTarget() error {
-	_, attached := cmp.Or(t.World, t.Target.World).(cluster.Standing)
+	_, attached := cmp.Or(t.World, t.Target.World).(worlds.Standing)
 	lacksProgram := t.Target.Program == nil && !attached
 	if lacksProgram || t.Target.Open == nil {
 		return errors.New("trial: the target must set Program and Open")
@@ -112,7 +112,7 @@ func (t *resolver) resolveClaim() error {
 		return fmt.Errorf("trial: invalid claim for %s: %w", t.Target, err)
 	}
 	t.Target.Claim = claimFor(t.Target.Claim, t.Workload)
-	if row := workloadtable.Of(t.Workload.Name()); traits.Of(&t.Target).ClaimsWhatApplies && slices.Contains(workloadtable.All, row) {
+	if row := workloadtable.Of(t.Workload.Name()); caller.TraitsOf(&t.Target).ClaimsWhatApplies && slices.Contains(workloadtable.All, row) {
 		t.Target.Claim = policy.Narrow(t.Target.Claim, row.Model)
 	}
 	t.policy = policy.Of(t.Target.Claim)
@@ -150,7 +150,7 @@ func (t *resolver) resolveWorld() error {
 	if t.World == nil {
 		return fmt.Errorf("trial: no world to run %s in; set World, for example to process.World()", t.Target)
 	}
-	if standing, ok := t.World.(cluster.Standing); ok {
+	if standing, ok := t.World.(worlds.Standing); ok {
 		// The cluster still has the data of earlier trials, so each one gets keys of its own.
 		t.keyPrefix = standing.KeyPrefix() + strings.ToLower(cryptorand.Text()[:10]) + "."
 		if embedsKeys, ok := t.Workload.(interface{ PrefixKeys(string) }); ok {

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/node/portlinks"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Role is what some nodes of a system are and others are not, such as a router.
@@ -127,7 +128,7 @@ func (t *trialPlan) withRolePorts(services cluster.Services) cluster.Services {
 
 // canLimitTo returns nil if faults of links can be limited to the named port.
 func (t *Trial) canLimitTo(port string) error {
-	if _, attached := t.World.(cluster.Standing); attached {
+	if _, attached := t.World.(worlds.Standing); attached {
 		return errors.New("the faults of an attached cluster cannot be limited to one port")
 	}
 	if names := append([]string{portlinks.Main}, t.Target.Ports...); !slices.Contains(names, port) {

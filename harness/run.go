@@ -22,6 +22,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/live"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A run takes one attempt at a trial through its phases. It creates the components and calls them in order. No
@@ -65,9 +67,9 @@ func (r *run) record(ctx context.Context) (err error) {
 	if r.leaders != nil && len(t.needs()) > 0 && !t.isVirtual() {
 		r.leaders.measure(ctx)
 	}
-	var metered cluster.Metered
+	var metered worlds.Metered
 	if t.nemesisName() != "none" || t.Age > 0 {
-		metered, _ = cluster.As[cluster.Metered](r.members.Cluster)
+		metered, _ = cluster.As[worlds.Metered](r.members.Cluster)
 	}
 	r.meter = coverage.Start(ctx, metered, t.tell)
 	if r.recorder, err = recording.New(r.files, t.secrets); err != nil {
@@ -176,5 +178,5 @@ func (r *run) check(ctx context.Context) (recorded *history.Run, result checker.
 	if r.drivers != nil {
 		result.Notes = append(result.Notes, r.drivers.Notes()...)
 	}
-	return recorded, result, history.WriteJSON(filepath.Join(t.Dir, history.ResultFile), result)
+	return recorded, result, runfiles.WriteJSON(filepath.Join(t.Dir, history.ResultFile), result)
 }

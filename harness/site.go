@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
 	"github.com/rashomon-io/rashomon/harness/internal/guard"
@@ -19,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/node/calendar"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A site is where the cluster of a plan runs: in the time and the file system of its world.
@@ -82,7 +82,7 @@ func (u unfinished) Unwrap() error { return u.error }
 // inWorldTime calls do in virtual time if the world has that. After an error, do may not have returned.
 func (s *site) inWorldTime(ctx context.Context, do func(context.Context)) error {
 	t := s.trial
-	virtual, isVirtual := t.World.(cluster.Virtual)
+	virtual, isVirtual := t.World.(worlds.Virtual)
 	if !isVirtual {
 		s.aside = func(f func(context.Context)) { f(ctx) }
 		do(ctx)

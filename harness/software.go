@@ -16,6 +16,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // packageQueryTimeout limits the question to the system's package manager.
@@ -47,7 +48,7 @@ func (p *programs) noteSoftware(program cluster.Program) {
 	defer p.mu.Unlock()
 	switch image := (history.Software{Image: program.Container.Image}); {
 	case p.trial.isVirtual() || p.trial.isShared():
-	case cluster.Contained(p.trial.World.Name()):
+	case worlds.Contained(p.trial.World.Name()):
 		if image.Image != "" && !slices.Contains(p.found, image) {
 			p.found = append(p.found, image)
 		}

@@ -15,7 +15,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A starter brings up the cluster of a trial.
@@ -64,12 +65,12 @@ func (s *starter) start(ctx context.Context) error {
 			return s.startError(starting, err)
 		}
 	}
-	if accompanied, ok := cluster.As[cluster.Accompanied](s.members.Cluster); ok {
+	if accompanied, ok := cluster.As[worlds.Accompanied](s.members.Cluster); ok {
 		if err := accompanied.AwaitCompanions(starting); err != nil {
 			return fmt.Errorf("start the auxiliary services of %s: %w", s.trial.Target, err)
 		}
 	}
-	preparesFirst := traits.Of(&s.trial.Target).PrepareChecksReadiness
+	preparesFirst := caller.TraitsOf(&s.trial.Target).PrepareChecksReadiness
 	if preparesFirst {
 		if err := s.unlessExited(starting, s.prepare); err != nil {
 			return s.startError(starting, err)

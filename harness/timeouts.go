@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/internal/analysis/failover"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
 )
 
 // Defaults are the trial settings that suit a target. They apply wherever the [Trial] or the
@@ -154,7 +154,7 @@ func healthCheckTime(services cluster.Services) time.Duration {
 func (t *trialPlan) describeTimeout(field string, value time.Duration) string {
 	name := strings.ToLower(field)
 	setting := "--" + name + "-timeout, or Trial.Timeouts." + field
-	if traits.Of(&t.Target).OfSystem {
+	if caller.TraitsOf(&t.Target).OfSystem {
 		setting = "System.Timeouts." + field
 	} else if t.Target.File != "" {
 		setting = fmt.Sprintf("--%s-timeout, or %[1]s-timeout under trial: in the target file", name)

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/internal/base/rundir"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 const (
@@ -68,7 +69,7 @@ func (t *trialPlan) run(ctx context.Context) (*history.Run, checker.Result, erro
 // makeDir makes the run directory, if that is not another run's already, and returns the plan that has it.
 func (t *trialPlan) makeDir() (*trialPlan, error) {
 	if t.Dir == "" {
-		dir, err := history.CreateRunDir("runs", t.Target.String()+"-"+t.Workload.Name(), time.Now())
+		dir, err := runfiles.CreateDir("runs", t.Target.String()+"-"+t.Workload.Name(), time.Now())
 		if err != nil {
 			return nil, err
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/fault/requested"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A trialPlan is a [Trial] with every default filled in, and with what follows from its settings. Only a resolver
@@ -111,7 +112,7 @@ func (t *trialPlan) isShared() bool { return t.keyPrefix != "" }
 
 // isVirtual reports whether the world has virtual time.
 func (t *trialPlan) isVirtual() bool {
-	_, virtual := t.World.(cluster.Virtual)
+	_, virtual := t.World.(worlds.Virtual)
 	return virtual
 }
 

@@ -28,8 +28,6 @@ type cuedSchedule struct {
 
 // WithCues returns the nemesis for one trial whose timing nobody has set. It returns nil if the schedule has a timing of its
 // own, or if outer only embeds it.
-//
-// Deprecated: For Rashomon's own use.
 func (s Schedule) WithCues(outer any, wanted cue.Wanted) harness.Nemesis {
 	_, isSchedule := outer.(Schedule)
 	ownTiming := s.Interval != 0 || s.Overlap || s.Requested().Timed

@@ -36,8 +36,6 @@ func byDefault(f *Family) pick {
 
 // Fit returns the schedule with the faults that "default" and "all" stand for in a trial of the target, in virtual or in
 // real time. Those are only faults that its data must survive.
-//
-// Deprecated: For Rashomon's own use.
 func (s Schedule) Fit(target harness.Target, virtual bool) harness.Nemesis {
 	isComparison := s.cases.Hold > 0 || s.cases.Measure // whose systems must all get the same faults
 	if s.defaults && !isComparison {

@@ -11,7 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 )
@@ -210,8 +210,8 @@ func (f *Family) row() *family.Row {
 	if f.builtIn != nil {
 		return f.builtIn
 	}
-	row := rowof.Custom(f.Family)
-	row.Effects = rowof.Family(f.Family).Effects // It may describe itself as history.FamilyWipe, for example.
+	row := marks.CustomRow(f.Family)
+	row.Effects = marks.RowOf(f.Family).Effects // It may describe itself as one of history.Families.
 	return row
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // changing is the stage of a cluster whose members change, each in a tenth of a second.
@@ -120,7 +121,7 @@ func TestFaultsFollowTheMembers(t *testing.T) {
 		f := newFake(5)
 		f.leader = func() (cluster.Node, error) { return f.Nodes()[0], nil }
 		f.after = func(e history.Event) {
-			if e.Type != history.Inject || e.Family != history.FamilyKill.Name {
+			if e.Type != history.Inject || e.Family != family.Kill.Name {
 				return
 			}
 			for _, node := range e.Nodes {
@@ -133,7 +134,7 @@ func TestFaultsFollowTheMembers(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !slices.ContainsFunc(f.events, func(e history.Event) bool {
-			return e.Family == history.FamilyKill.Name && slices.Contains(e.Nodes, "n7")
+			return e.Family == family.Kill.Name && slices.Contains(e.Nodes, "n7")
 		}) {
 			t.Errorf("n7 was never killed:\n%s", strings.Join(f.told(), "\n"))
 		}

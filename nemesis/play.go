@@ -14,7 +14,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
-	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -268,7 +267,7 @@ func (p *player) inject(ctx context.Context, f fault) {
 			event.Reason = "updates depended on " + f.found + ", so it was taken for the leader"
 		}
 		if means := p.means(f); means != "" {
-			note = phrases.Means(strings.TrimSpace(means + " " + note))
+			note = marks.Means(strings.TrimSpace(means + " " + note))
 		}
 		event.Detail = strings.TrimSpace(event.Detail + " " + note)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 func TestWipeWaitsForTheLastVictim(t *testing.T) {
@@ -31,7 +32,7 @@ func TestWipeWaitsForTheLastVictim(t *testing.T) {
 }
 
 func TestCustomFamilyReplacesWipeAndNewIP(t *testing.T) {
-	for _, replaced := range []history.Family{history.FamilyWipe, history.FamilyNewIP} {
+	for _, replaced := range []history.Family{history.Event{Family: family.Wipe.Name}.Of(), history.Event{Family: family.NewIP.Name}.Of()} {
 		synctest.Test(t, func(t *testing.T) {
 			own := Family{Family: history.Family{Name: replaced.Name}, Inject: func(context.Context, Hit) (string, error) { return "custom", nil }}
 			f := newFake(3)

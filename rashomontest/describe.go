@@ -16,9 +16,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/describe/description"
 	"github.com/rashomon-io/rashomon/internal/describe/typedmodel"
-	"github.com/rashomon-io/rashomon/internal/node/linked"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 // This file translates a System into a description.
@@ -57,10 +56,10 @@ func (s System) describe(model *typedmodel.Workload, hasSteps bool) (description
 	}
 	d.Target = s.settingsOfTarget()
 	d.Target.Maintenance = s.Maintenance.translate(nodes)
-	traits.Of(&d.Target).OfSystem = true
+	caller.TraitsOf(&d.Target).OfSystem = true
 	d.Readiness = s.describeReadiness(model)
 	d.Load = s.load(hasSteps)
-	d.Worlds = description.Worlds{Named: s.World, Defaults: []cluster.World{sim.World(), process.World(), linked.World(worldrules.Docker)}}
+	d.Worlds = description.Worlds{Named: s.World, Defaults: []cluster.World{sim.World(), process.World(), worldrules.Linked(worldrules.Docker)}}
 	err := cmp.Or(s.validateRoles(d), s.useChecks(&d.Target), s.validate(hasSteps), s.useDrivers(&d.Target, hasSteps))
 	err = cmp.Or(err, s.useMembership(&d, nodes), s.useUpgrade(&d.Target))
 	if err == nil && s.Compose != nil {

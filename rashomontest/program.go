@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/describe/description"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // Containers describes a system's nodes in the terms of testcontainers-go. Create it with package
@@ -44,7 +45,7 @@ var errOneProgram = errors.New("a System needs exactly one of Package, Command, 
 
 // validateProgram checks the fields that say how a node runs.
 func (s System) validateProgram(r Role) error {
-	_, attached := s.World.(cluster.Standing)
+	_, attached := s.World.(worlds.Standing)
 	kinds := []bool{r.Package != "", r.Command != "" || r.Image != "", r.Containers != nil, s.Compose != nil, r.Main != nil}
 	switch {
 	case xslices.Count(kinds, func(set bool) bool { return set }) > 1:

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/rashomontest"
 )
 
@@ -31,7 +32,7 @@ func TestCheckSavedRun(t *testing.T) {
 				test.change(&run.Manifest)
 			}
 			dir := t.TempDir()
-			if err := history.WriteRun(dir, run); err != nil {
+			if err := runfiles.WriteRun(dir, run); err != nil {
 				t.Fatal(err)
 			}
 			setFlag(t, "rashomon.check", dir)

@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/reports/internal/comparison"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
@@ -313,9 +314,9 @@ func writeRun(t *testing.T, e Entry) string {
 		events.Write(append(line, '\n'))
 	}
 	err := errors.Join(
-		history.WriteManifest(dir, e.Run.Manifest),
-		history.WriteJSON(filepath.Join(dir, history.ResultFile), e.Result),
-		history.WriteHistory(&operations, e.Run.History),
+		runfiles.WriteManifest(dir, e.Run.Manifest),
+		runfiles.WriteJSON(filepath.Join(dir, history.ResultFile), e.Result),
+		runfiles.WriteHistory(&operations, e.Run.History),
 		os.WriteFile(filepath.Join(dir, history.HistoryFile), operations.Bytes(), 0o644),
 		os.WriteFile(filepath.Join(dir, history.NemesisFile), events.Bytes(), 0o644),
 	)

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/diagnose/shrink"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
@@ -210,7 +211,7 @@ func TestAFindingOfThoseReadsIsReduced(t *testing.T) {
 	search := shrink.Search{Tries: 1, Enough: 1, Seeds: 2, Parallel: 1, Better: func(*history.Run) {}}
 	search.Violates = func(ctx context.Context, candidate *history.Run) bool {
 		dir := t.TempDir()
-		if err := history.WriteRun(dir, candidate); err != nil {
+		if err := runfiles.WriteRun(dir, candidate); err != nil {
 			t.Error(err)
 		}
 		replay, err := trial.Replay(dir)

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/describe/scenario"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
@@ -71,7 +72,7 @@ func TestUpgrade(t *testing.T) {
 type elsewhere struct{ cluster.Disk }
 
 func (e elsewhere) name(name string) string {
-	if cluster.IsEvidence(name) { // what was done stays so
+	if worlds.IsEvidence(name) { // what was done stays so
 		return name
 	}
 	return "elsewhere-" + name

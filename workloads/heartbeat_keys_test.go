@@ -7,7 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
-	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 func TestHeartbeatKnowsTheKeysOfAnOperation(t *testing.T) {
@@ -19,12 +19,12 @@ func TestHeartbeatKnowsTheKeysOfAnOperation(t *testing.T) {
 	for _, test := range []struct {
 		workload  any
 		operation history.Operation
-		want      []heartbeat.Change
+		want      []capability.Change
 	}{
-		{&KV{}, branches.Operation(kvNamespace), []heartbeat.Change{{Key: "b"}, {Key: "c", Removes: true}}},
-		{&Transactions{}, transact([]MicroOp{{Does: ReadList, Key: "a"}, {Does: AppendTo, Key: "b", Value: 1}}), []heartbeat.Change{{Key: "b"}}},
+		{&KV{}, branches.Operation(kvNamespace), []capability.Change{{Key: "b"}, {Key: "c", Removes: true}}},
+		{&Transactions{}, transact([]MicroOp{{Does: ReadList, Key: "a"}, {Does: AppendTo, Key: "b", Value: 1}}), []capability.Change{{Key: "b"}}},
 	} {
-		keys := heartbeat.For(test.workload).Keys
+		keys := capability.HeartbeatOf(test.workload).Keys
 		if got := keys.Changes(&test.operation); !slices.Equal(got, test.want) {
 			t.Errorf("%T: got %v, want %v", test.workload, got, test.want)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 func TestEveryWorkloadHasARow(t *testing.T) {
@@ -41,7 +41,7 @@ func TestRowsDescribeTheirWorkloads(t *testing.T) {
 				t.Errorf("%s sends %s, which its model lacks", row.Name, o.Kind)
 			}
 		}
-		if observed := heartbeat.For(workload) != nil; observed != (row.Heartbeat != workloadtable.NoHeartbeat) {
+		if observed := capability.HeartbeatOf(workload) != nil; observed != (row.Heartbeat != workloadtable.NoHeartbeat) {
 			t.Errorf("%s has a heartbeat: %t, but its row says otherwise", row.Name, observed)
 		}
 	}
@@ -53,7 +53,7 @@ func TestCustomWorkloadsGetTheDefaultRow(t *testing.T) {
 		t.Errorf("got %+v", row)
 	}
 	type embedding struct{ Register }
-	if heartbeat.For(embedding{}) != nil {
+	if capability.HeartbeatOf(embedding{}) != nil {
 		t.Error("a workload that embeds a built-in one has its heartbeat")
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/diagnose/failedrun"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
@@ -161,11 +162,11 @@ func effectsIn(b *testing.B, c *failedrun.Case) []moment {
 // measureReport measures what a user has without explain, and reports whether the witness points to an effect.
 func measureReport(b *testing.B, c *failedrun.Case, effects []moment, function string) (byWitness bool) {
 	b.Helper()
-	var witness []history.Interval
+	var witness []runfiles.Interval
 	for _, o := range c.Violation.Witness {
-		witness = append(witness, history.Interval{From: o.Invoke, To: min(o.Complete, c.At())})
+		witness = append(witness, runfiles.Interval{From: o.Invoke, To: min(o.Complete, c.At())})
 	}
-	byWitness = within(effects, append(witness, history.Interval{From: c.At(), To: c.At()}))
+	byWitness = within(effects, append(witness, runfiles.Interval{From: c.At(), To: c.At()}))
 	reportHit(b, "witness", byWitness)
 
 	var calls []string // in the order in which the guide says to read them
@@ -190,9 +191,9 @@ func measureExplanation(b *testing.B, binary string, c *failedrun.Case, effects 
 		b.ReportMetric(time.Since(began).Seconds(), "explain-s")
 		b.ReportMetric(took.Seconds(), "explain-cpu-s")
 	}
-	ranked := xslices.FilterMap(e.Lines, func(l history.SuspectLine) (string, bool) { return shortName(l.Function), l.Event == "" })
+	ranked := xslices.FilterMap(e.Lines, func(l runfiles.SuspectLine) (string, bool) { return shortName(l.Function), l.Event == "" })
 	b.Logf("%s; ranked %v", e, ranked)
-	b.ReportMetric(float64(xslices.Sum(e.Curve, func(part history.Continuations) int { return part.Runs })), "continuations")
+	b.ReportMetric(float64(xslices.Sum(e.Curve, func(part runfiles.Continuations) int { return part.Runs })), "continuations")
 	inWindow, inDiagram, place := within(effects, e.Window()), among(effects, diagram(b, c)), rank(ranked, function)
 	reportHit(b, "window", inWindow)
 	reportHit(b, "window-diagram", inDiagram)
@@ -238,9 +239,9 @@ func diagram(b *testing.B, c *failedrun.Case) (drawn []moment) {
 }
 
 // within reports whether an effect is near one of the intervals.
-func within(effects []moment, intervals []history.Interval) bool {
+func within(effects []moment, intervals []runfiles.Interval) bool {
 	return slices.ContainsFunc(effects, func(e moment) bool {
-		return slices.ContainsFunc(intervals, func(i history.Interval) bool { return i.From-near <= e.at && e.at <= i.To+near })
+		return slices.ContainsFunc(intervals, func(i runfiles.Interval) bool { return i.From-near <= e.at && e.at <= i.To+near })
 	})
 }
 

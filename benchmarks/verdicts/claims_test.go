@@ -5,6 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	table "github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
 const (
@@ -97,7 +98,7 @@ func (c claim) breaches(t truth) map[string]fact {
 		wrongRevisions := t.workload.revisions && t.sideEffects() != absent
 		found["a read returned an impossible state"] = factOf(t.readTwice || t.garbled() || wrongRevisions, false)
 		// These guarantees admit only lag in transactions, which need an isolation level to allow more.
-		parsed, _ := history.ParseGuarantee(c.guarantee.text)
+		parsed, _ := table.Parse(c.guarantee.text)
 		if t.workload.has(isolation) && (parsed.Name == history.Converges || parsed.Name == history.LastWriterWins) {
 			found["transactions were lost or not serializable"] = min(t.notSnapshot(), obscure)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	table "github.com/rashomon-io/rashomon/internal/guarantee"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/witnesstest"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -83,14 +84,14 @@ func TestEveryGuaranteeHasCells(t *testing.T) {
 		timed bool
 	}
 	formOf := func(text string) form {
-		parsed, err := history.ParseGuarantee(text)
+		parsed, err := table.Parse(text)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return form{parsed.Name, parsed.Time > 0}
 	}
 	// Only this error lists the guarantees. If its wording changes, formOf fails.
-	_, err := history.ParseGuarantee("?")
+	_, err := table.Parse("?")
 	_, available, _ := strings.Cut(strings.TrimSuffix(err.Error(), ")"), "available: ")
 	for text := range strings.SplitSeq(available, ", ") {
 		ofService := slices.ContainsFunc(slices.Collect(maps.Values(serviceCells)), func(c serviceCell) bool {

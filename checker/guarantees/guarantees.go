@@ -6,14 +6,7 @@
 package guarantees
 
 import (
-	"context"
-
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/court"
-	"github.com/rashomon-io/rashomon/checker/internal/guarantees/weaker"
-	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/modeltable"
-	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 )
 
 // A Verdict says whether a guarantee was kept.
@@ -42,45 +35,4 @@ type Result struct {
 	// guarantee, whatever else happened. Nil for linearizability, whose violations
 	// are the history's.
 	Violation *anomaly.Violation `json:"violation,omitempty"`
-}
-
-// A Trial is a run, and what its checker found.
-type Trial struct {
-	Run *history.Run
-	// Model is the name of what the history was held against.
-	Model string
-	// Balances are those with which a bank starts, if they are known.
-	Balances []int64
-	// Linearizable is the checker's verdict on that, and Reason says why it is Unknown.
-	Linearizable Verdict
-	Reason       string
-	MemoryBytes  uint64
-	// Isolation is what was found of a level of history.Isolation, and why it is no more.
-	Isolation func(level string) (Verdict, string)
-	// Tell says what an operation on a key was, and when.
-	Tell func(key string, o *history.Operation) string
-}
-
-// Judge judges each guarantee that the run's target claims, in the claim's order, within
-// ctx. The run is not changed.
-func Judge(ctx context.Context, t Trial) []Result {
-	claim := policy.Of(t.Run.Manifest.Claim)
-	if len(claim.Guarantees()) == 0 {
-		return nil
-	}
-	findings := weaker.Check(ctx, weaker.Trial{
-		Run: t.Run, Policy: claim, Model: modeltable.Of(t.Model), Balances: t.Balances, Budget: court.Budget{MemoryBytes: t.MemoryBytes}, Tell: t.Tell,
-		Ordered: findingOf(t.Linearizable, t.Reason),
-		Level:   func(name string) weaker.Finding { return findingOf(t.Isolation(name)) },
-	})
-	results := make([]Result, len(findings))
-	for i, f := range findings {
-		verdict, reason := f.Verdict()
-		results[i] = Result{claim.Guarantees()[i].Text, Verdict(verdict), reason, f.IsUnexercised(), f.Evidence, f.Detail, f.Violation}
-	}
-	return results
-}
-
-func findingOf(verdict Verdict, reason string) weaker.Finding {
-	return weaker.Recorded(string(verdict), reason)
 }

@@ -8,8 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -55,7 +56,7 @@ func (e errorClasses) add(o *history.Operation) {
 	if o.Outcome == history.OK || o.Error == "" {
 		return
 	}
-	text := sentence.Clip(o.Error, sentence.QuoteBytes)
+	text := oneline.Clip(o.Error, oneline.QuoteBytes)
 	key := alike{o.Kind, o.Outcome, wordsOf(text, o.Node)}
 	class := e[key]
 	if class == nil {
@@ -160,10 +161,10 @@ func troubles(events []history.Event) (all []string) {
 		return e.Type == history.Trouble && (e.Family != "" || len(e.Nodes) > 0 || e.Reason == "")
 	})
 	for _, e := range events[:min(len(events), maxTroubles)] {
-		words := append([]string{"at", sentence.Seconds(e.Time) + ":", e.Family, e.Shape}, e.Nodes...)
+		words := append([]string{"at", timespan.InSeconds(e.Time) + ":", e.Family, e.Shape}, e.Nodes...)
 		words = slices.DeleteFunc(words, func(word string) bool { return word == "" })
 		what, why := strings.TrimSuffix(strings.Join(words, " "), ":"), cmp.Or(e.Reason, "no reason was given")
-		all = append(all, sentence.Clip(what, sentence.QuoteBytes)+": "+sentence.Clip(why, sentence.QuoteBytes))
+		all = append(all, oneline.Clip(what, oneline.QuoteBytes)+": "+oneline.Clip(why, oneline.QuoteBytes))
 	}
 	if more := len(events) - maxTroubles; more > 0 {
 		all = append(all, fmt.Sprintf("and %d more", more))

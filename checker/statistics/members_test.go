@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // Two of three nodes are a majority, and two of the five that these have become are none. Who is asked
@@ -20,9 +21,9 @@ func TestSidesFollowTheMembers(t *testing.T) {
 		Manifest: history.Manifest{Nodes: []string{"n1", "n2", "n3"}},
 		Events: []history.Event{
 			{Type: history.Members, Time: at(3), Took: at(1), Nodes: []string{"n1", "n2", "n3", "n4", "n5"}, Detail: "n5 has joined"},
-			{Type: history.Inject, Time: at(4), Fault: 1, Family: history.FamilyPartition.Name, Links: []string{"n1>n3", "n2>n3", "n1>n4", "n2>n4", "n1>n5", "n2>n5"}},
+			{Type: history.Inject, Time: at(4), Fault: 1, Family: family.Partition.Name, Links: []string{"n1>n3", "n2>n3", "n1>n4", "n2>n4", "n1>n5", "n2>n5"}},
 			{Type: history.Members, Time: at(7), Took: at(1), Nodes: []string{"n1", "n2"}, Detail: "n3 has left"},
-			{Type: history.Heal, Time: at(8), Fault: 1, Family: history.FamilyPartition.Name},
+			{Type: history.Heal, Time: at(8), Fault: 1, Family: family.Partition.Name},
 		},
 		History: history.History{Operations: []history.Operation{
 			read("n1", at(1), history.OK), read("n1", at(2), history.OK), read("n2", at(3), history.Info),

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // A Side is where a node is during a partition.
@@ -65,7 +66,7 @@ func withLeaving(events []history.Event, members []string) []history.Event {
 		}
 		leaving := slices.DeleteFunc(slices.Clone(members), func(node string) bool { return slices.Contains(e.Nodes, node) })
 		if len(leaving) > 0 {
-			all = append(all, history.Event{Type: history.Inject, Fault: -len(all), Family: history.FamilyKill.Name, Nodes: leaving, Time: e.Time - e.Took})
+			all = append(all, history.Event{Type: history.Inject, Fault: -len(all), Family: family.Kill.Name, Nodes: leaving, Time: e.Time - e.Took})
 		}
 		members = e.Nodes
 	}

@@ -187,9 +187,6 @@ func (h Harm) Files() (harm Harm, part string) {
 	return Harm(name), part
 }
 
-// Sector is what a disk writes as a whole, in bytes.
-const Sector = 512
-
 // A Fault names an ability that a world has or lacks.
 type Fault string
 
@@ -222,9 +219,6 @@ const (
 	DefragFault   Fault = "defrag"
 	AdminFault    Fault = "admin"
 )
-
-// Faults are all that a world is asked about, in the order of reports.
-var Faults = []Fault{CutFault, DelayFault, RateFault, LossFault, ClientFault, KillFault, StopFault, PauseFault, SignalFault, ClockFault, DiskFault, VersionFault, AddressFault}
 
 // A Place is where a node lives, told to its Program.
 type Place struct {
@@ -264,9 +258,6 @@ type Port struct {
 	// links that faults can sever. Nodes may announce it to each other.
 	Public string
 }
-
-// Contained reports whether the nodes of the world of that name are run from images.
-func Contained(world string) bool { return world == "docker" || world == "kubernetes" }
 
 // A Program is how one node is run.
 type Program struct {
@@ -368,9 +359,6 @@ const MaxPorts = 8
 
 // MaxDataDirs bounds Program.DataDirs.
 const MaxDataDirs = 32
-
-// CollectLimit bounds what Collect copies of one node, in bytes.
-const CollectLimit = 1 << 30
 
 // A Spec is what a world needs to build a cluster.
 type Spec struct {
@@ -529,38 +517,6 @@ type World interface {
 	Build(ctx context.Context, spec Spec) (Cluster, error)
 }
 
-// A Standing is a World of one cluster that exists before the trial and after it, and
-// that may serve others. Its Build starts nothing, and Start finds the nodes running at
-// first. Targets' Programs are not asked.
-type Standing interface {
-	World
-	// Size is how many nodes it has.
-	Size() int
-	// KeyPrefix begins every key that a trial may write.
-	KeyPrefix() string
-}
-
-// A Virtual is a World whose time passes only while everybody waits: then it jumps to when
-// somebody wants to go on.
-type Virtual interface {
-	World
-	// Live calls f in the world's time, with a context that ends soon after ctx, and returns
-	// when all that f began has ended. Its error names what has not, or what keeps time from
-	// passing. Build must be called there. Channels, contexts and timers that were made
-	// outside are not to be used in f, nor the other way round. Time stands still while
-	// aside, which f is given, calls a function outside. What is random there follows from
-	// the seed, in a program that was built for that. Then f must use files of the run
-	// directory by the name that it is given, which is as long in every process.
-	Live(ctx context.Context, seed uint64, dir string, f func(ctx context.Context, dir string, aside func(func()))) error
-}
-
-// A Deterministic is a Virtual in which the seed may determine a trial's whole history.
-type Deterministic interface {
-	Virtual
-	// Repeats reports whether it does in this process.
-	Repeats() bool
-}
-
 // An Injector changes nodes and links: it injects faults and heals them. All methods
 // may be called concurrently.
 type Injector interface {
@@ -633,16 +589,6 @@ type Cluster interface {
 	// Close kills every node and removes everything but the logs. It may be
 	// called more than once.
 	Close() error
-}
-
-// A Bypass is a connection of one node to another that crosses no link.
-type Bypass struct {
-	Link    Link   // that it should have crossed
-	Address string // where it leads to
-}
-
-func (b *Bypass) Error() string {
-	return fmt.Sprintf("%s connected to %s directly at %s, bypassing network faults; nodes must advertise only the addresses in Place.Peers or Port.Public, or use --world netns", b.Link.From, b.Link.To, b.Address)
 }
 
 // A State is a node's, as its world sees it.

@@ -26,10 +26,6 @@ type Env struct {
 // IsFunction reports whether the node is given as a Go function, in Run or Main.
 func (p Program) IsFunction() bool { return p.Run != nil || p.Main != nil }
 
-// NodeLabel is the label of package runtime/pprof that goroutines of a simulated node have, and
-// those that they begin. Its value is the node's name.
-const NodeLabel = "node"
-
 // A Network carries streams of bytes between nodes, and to clients.
 type Network interface {
 	// Listen takes an address of the node's own: Place.Listen, or that of a Port.

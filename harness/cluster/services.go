@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"net/netip"
 	"time"
 )
@@ -105,12 +104,4 @@ type Check struct {
 	// as Timeout does, and the result replaces Patience in the world.
 	StartPeriod, Interval time.Duration
 	Retries               int
-}
-
-// An Accompanied is a Cluster that may have companions.
-type Accompanied interface {
-	Cluster
-	// AwaitCompanions returns nil once each has started, and is healthy if it has a Check. It
-	// also waits for services that are being restarted. It must not be called before the nodes have been started.
-	AwaitCompanions(context.Context) error
 }

@@ -50,10 +50,6 @@ type Activity struct {
 	Lost []string `json:"lost,omitempty"`
 }
 
-// Annotate makes Event call f with each Inject and Heal event after setting its Time and before
-// writing it. Calls of f may overlap. Annotate must be called before the first Event.
-func (r *Recorder) Annotate(f func(*Event)) { r.annotate = f }
-
 // OnDisks reports whether f is a built-in family of disk faults.
 func (f Family) OnDisks() bool {
 	row := family.Named(f.Name)

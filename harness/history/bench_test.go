@@ -1,4 +1,4 @@
-package history
+package history_test
 
 import (
 	"bytes"
@@ -8,6 +8,9 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	. "github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 const benchWorkers = 64
@@ -24,9 +27,9 @@ type nobody struct{}
 func (nobody) Invoke(*Operation)   {}
 func (nobody) Complete(*Operation) {}
 
-func benchmarkRecorder(b *testing.B, observer Observer) {
+func benchmarkRecorder(b *testing.B, observer runfiles.Observer) {
 	b.ReportAllocs()
-	recorder, err := NewRecorder(b.TempDir())
+	recorder, err := runfiles.NewRecorder(b.TempDir())
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -93,7 +96,7 @@ func BenchmarkReadHistory(b *testing.B) {
 		h.Operations = append(h.Operations, op)
 	}
 	var text bytes.Buffer
-	if err := WriteHistory(&text, h); err != nil {
+	if err := runfiles.WriteHistory(&text, h); err != nil {
 		b.Fatal(err)
 	}
 	b.SetBytes(int64(text.Len()))

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
@@ -22,7 +21,7 @@ type Claim struct {
 	// read" and "lost commit" (anomaly.All).
 	Expect []string `json:"expect,omitempty"`
 	// Guarantees are promises by name, such as "monotonic reads" and "stale by at
-	// most 500ms" (see ParseGuarantee).
+	// most 500ms" (see docs/reference/guarantees.md).
 	Guarantees []string `json:"guarantees,omitempty"`
 	// Allow and Forbid name anomalies that are accepted, or that fail the run, whatever the other
 	// fields say. Unlike Expect, they leave the rest of the claim as it is.
@@ -63,9 +62,6 @@ func (c Claim) For(workload string) Claim {
 	c.Workloads = nil
 	return c
 }
-
-// Admits reports whether the target admits to the anomaly by its name.
-func (c Claim) Admits(anomaly string) bool { return slices.Contains(c.Expect, anomaly) }
 
 // Linearizable reports whether the target claims to be.
 func (c Claim) Linearizable() bool {
@@ -128,29 +124,6 @@ var Isolation = []string{
 	RepeatableRead, Serializable, StrongSessionSerializable, StrictSerializable,
 }
 
-// MaxVersions bounds the versions by which a claim allows reads to be stale.
-const MaxVersions = guarantee.MaxVersions
-
-// A Guarantee is the name of a guarantee, with its bound if it has one.
-type Guarantee struct {
-	Name     string
-	Time     time.Duration // 0 if it has no bound in time
-	Versions int           // of StaleByVersions, 1 to MaxVersions
-}
-
-// ParseGuarantee reads a guarantee as a claim names it: "linearizable", "sequential",
-// "linearizable writes", "monotonic reads", "read your writes", "monotonic writes",
-// "writes follow reads", "stale by at most 500ms", "stale by at most 2 versions",
-// "converges", "converges within 2s", "counter bounds", "last writer wins", "last writer wins within 1s",
-// "add wins", "linearizable when healthy", "loses at most 3s", "unavailable for at most 10s", "one leader",
-// "one leader within 5s", "at least once", "exactly once", either of those "within 1m", "lock lease of 2s", or a level of
-// Isolation. A name without a bound may also be spelled as in Elle, such as "snapshot-isolation" or ":PL-2". Letter case
-// does not matter, and a duration may have a space, as in "5 s".
-func ParseGuarantee(text string) (Guarantee, error) {
-	g, err := guarantee.Parse(text)
-	return Guarantee{Name: g.Name, Time: g.Time, Versions: g.Versions}, err
-}
-
 // maxClaimEntries bounds each list of a claim. Every guarantee is checked by itself.
 const maxClaimEntries = 200
 
@@ -161,7 +134,7 @@ func (c Claim) Validate() error {
 		return fmt.Errorf("a list of the claim has more than %d entries; remove the repeated ones", maxClaimEntries)
 	}
 	for _, text := range c.Guarantees {
-		if _, err := ParseGuarantee(text); err != nil {
+		if _, err := guarantee.Parse(text); err != nil {
 			return err
 		}
 	}

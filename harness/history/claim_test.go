@@ -2,6 +2,7 @@ package history
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,7 +11,11 @@ import (
 )
 
 func TestParseGuarantee(t *testing.T) {
-	for text, want := range map[string]Guarantee{
+	for text, want := range map[string]struct {
+		Name     string
+		Time     time.Duration
+		Versions int
+	}{
 		"linearizable":                {Name: Linearizable},
 		"sequential":                  {Name: Sequential},
 		"Sequential":                  {Name: Sequential},
@@ -27,7 +32,7 @@ func TestParseGuarantee(t *testing.T) {
 		"stale by at most 1 version":  {Name: StaleByVersions, Versions: 1},
 		"stale by at most 2 versions": {Name: StaleByVersions, Versions: 2},
 	} {
-		if got, err := ParseGuarantee(text); err != nil || got != want {
+		if got, err := guarantee.Parse(text); err != nil || got.Name != want.Name || got.Time != want.Time || got.Versions != want.Versions {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
@@ -36,8 +41,8 @@ func TestParseGuarantee(t *testing.T) {
 		"converges within", "converges within 0s", "converges within x", "stale by at most", "stale by at most ", "stale by at most 0s", "stale by at most -1s", "stale by at most 5",
 		"stale by at most 0 versions", "stale by at most 16 versions", "stale by at most x versions", "stale by at most versions",
 	} {
-		got, err := ParseGuarantee(text)
-		if err == nil || strings.Contains(err.Error(), "\n") || got != (Guarantee{}) {
+		got, err := guarantee.Parse(text)
+		if err == nil || strings.Contains(err.Error(), "\n") || got.Name != "" {
 			t.Errorf("%q: %+v, %v", text, got, err)
 		}
 	}
@@ -48,7 +53,7 @@ func FuzzParseGuarantee(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		g, err := ParseGuarantee(text)
+		g, err := guarantee.Parse(text)
 		if (err == nil) != (g.Name != "") {
 			t.Errorf("%q: %+v, %v", text, g, err)
 		}
@@ -77,7 +82,7 @@ func TestClaim(t *testing.T) {
 		}
 	}
 	var old Claim
-	if err := json.Unmarshal([]byte(`{"cap":"AP","expect":["stale read"]}`), &old); err != nil || !old.Admits("stale read") || old.Guarantees != nil {
+	if err := json.Unmarshal([]byte(`{"cap":"AP","expect":["stale read"]}`), &old); err != nil || !slices.Contains(old.Expect, "stale read") || old.Guarantees != nil {
 		t.Errorf("%+v, %v", old, err)
 	}
 	if text, err := json.Marshal(old); err != nil || string(text) != `{"cap":"AP","expect":["stale read"]}` {

@@ -53,36 +53,6 @@ const (
 	OnMembers Surface = "members"
 )
 
-// The families that are built in.
-var (
-	FamilyPartition = familyOf(family.Partition)
-	FamilyKill      = familyOf(family.Kill)
-	FamilyPause     = familyOf(family.Pause)
-	FamilyLatency   = familyOf(family.Latency)
-	FamilyLoss      = familyOf(family.Loss)
-	FamilyFlaky     = familyOf(family.Flaky)
-	FamilySlow      = familyOf(family.Slow)
-	FamilyClock     = familyOf(family.Clock)
-	FamilyPowerLoss = familyOf(family.PowerLoss)
-	FamilyEIO       = familyOf(family.EIO)
-	FamilyENOSPC    = familyOf(family.ENOSPC)
-	FamilySlowDisk  = familyOf(family.SlowDisk)
-	FamilyBitFlip   = familyOf(family.BitFlip)
-	FamilyTruncate  = familyOf(family.Truncate)
-	FamilyRollback  = familyOf(family.Rollback)
-	FamilyWipe      = familyOf(family.Wipe)
-	FamilyNewIP     = familyOf(family.NewIP)
-	FamilyLostReply = familyOf(family.LostReply)
-	FamilyUpgrade   = familyOf(family.Upgrade)
-	FamilyMembers   = familyOf(family.Members)
-	FamilyStop      = familyOf(family.Stop)
-	FamilyTransfer  = familyOf(family.Transfer)
-	FamilySnapshot  = familyOf(family.Snapshot)
-	FamilyCompact   = familyOf(family.Compact)
-	FamilyDefrag    = familyOf(family.Defrag)
-	FamilyAdmin     = familyOf(family.Admin)
-)
-
 func familyOf(row *family.Row) Family {
 	return Family{
 		Name: row.Name, On: Surface(row.On), Did: row.Did, Jepsen: JepsenWords(row.Jepsen),

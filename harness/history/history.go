@@ -48,7 +48,6 @@ package history
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -177,7 +176,7 @@ func (o *Operation) Server() string {
 type History struct {
 	// Operations are ordered by Invoke.
 	Operations []Operation
-	// Packed holds the operations instead, if ReadPacked has packed them; see Each.
+	// Packed holds the operations instead, if ReadOptions.Pack has packed them; see Each.
 	Packed *Packed
 	// Torn says, in a sentence, how the file was cut off; empty if it was not.
 	// A torn history is still consistent: whatever caused a recorded event is
@@ -415,23 +414,4 @@ func (e Event) Directed() []Link {
 // a one separates no nodes.
 func (e Event) OnlyClients() bool {
 	return len(e.Links) > 0 && !slices.ContainsFunc(e.Directed(), func(link Link) bool { return !link.OfClients() })
-}
-
-// A LineError is an error in a line of a file.
-type LineError struct {
-	Line int // from 1
-	Err  error
-}
-
-func (e *LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
-
-func (e *LineError) Unwrap() error { return e.Err }
-
-// InFile says in which file an error is: "history.edn:17: …" if it names a line,
-// else "history.edn: …".
-func InFile(path string, err error) error {
-	if inLine, ok := errors.AsType[*LineError](err); ok {
-		return fmt.Errorf("%s:%d: %w", path, inLine.Line, inLine.Err)
-	}
-	return fmt.Errorf("%s: %w", path, err)
 }

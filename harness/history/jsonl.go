@@ -1,7 +1,6 @@
 package history
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
@@ -11,20 +10,17 @@ import (
 	"io"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // Version is of the run directory's layout and of every file in it.
 const Version = fileversion.Run
-
-const headerLine = `{"rashomon":"history","version":2}` + "\n"
 
 // ReadHistory reads the form described in the package comment. An operation
 // without a completion becomes Info, with Complete the last time in the file.
@@ -54,50 +50,6 @@ func (o ReadOptions) readHistory(r io.Reader, packed *Packed) (History, error) {
 		return History{Packed: packed, Torn: torn}, packed.finish(pairs.now)
 	}
 	return History{Operations: pairs.finish(), Torn: torn}, nil
-}
-
-// WriteHistory writes what ReadHistory reads. A History that ReadHistory would
-// not return is an error: operations out of order, or overlapping in a process.
-// One that is Torn gets no end line, and so stays torn.
-func WriteHistory(w io.Writer, h History) error {
-	byInvoke := func(a, b Operation) int { return cmp.Compare(a.Invoke, b.Invoke) }
-	if !slices.IsSortedFunc(h.Operations, byInvoke) {
-		return errors.New("cannot write the history: its operations are not ordered by Invoke")
-	}
-	type event struct {
-		op       *Operation
-		complete bool
-		time     time.Duration
-	}
-	events := make([]event, 0, 2*len(h.Operations))
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		events = append(events, event{op, false, op.Invoke}, event{op, true, op.Complete})
-	}
-	slices.SortStableFunc(events, func(a, b event) int { return cmp.Compare(a.time, b.time) })
-
-	out := bufio.NewWriter(w)
-	out.WriteString(headerLine)
-	var pairs pairing
-	var line []byte
-	for _, e := range events {
-		var err error
-		if e.complete {
-			err = pairs.complete(*e.op)
-			line = appendComplete(line[:0], e.op, e.op.Error)
-		} else {
-			err = pairs.invoke(*e.op)
-			line = appendInvoke(line[:0], e.op)
-		}
-		if err != nil {
-			return fmt.Errorf("cannot write the history: %w", err)
-		}
-		out.Write(line)
-	}
-	if h.Torn == "" {
-		out.Write(appendEnd(line[:0], pairs.now))
-	}
-	return out.Flush()
 }
 
 // ReadEvents reads nemesis.jsonl and orders it by Time. A last line that was
@@ -149,10 +101,10 @@ func readHeader(lines *lines) (version int, err error) {
 	}
 	// A newer header may have more fields.
 	if err := decode(lines.Bytes(), &header); err != nil && header.Version <= Version || header.Rashomon != "history" {
-		return 0, &LineError{1, fmt.Errorf("not a history file: want the header %s", strings.TrimSpace(headerLine))}
+		return 0, &textfile.LineError{Line: 1, Err: fmt.Errorf("not a history file: want the header {\"rashomon\":\"history\",\"version\":%d}", Version)}
 	}
 	if header.Version < 1 || header.Version > Version {
-		return 0, &LineError{1, fmt.Errorf("unsupported history format version %d: this build reads versions 1 to %d", header.Version, Version)}
+		return 0, &textfile.LineError{Line: 1, Err: fmt.Errorf("unsupported history format version %d: this build reads versions 1 to %d", header.Version, Version)}
 	}
 	return header.Version, nil
 }
@@ -164,7 +116,7 @@ func decode(line []byte, into any) error {
 	decoder.DisallowUnknownFields()
 	decoder.UseNumber()
 	if err := decoder.Decode(into); err != nil {
-		return errors.New(clip(describeJSONError(err).Error(), errorLimit)) // it may quote the line
+		return errors.New(oneline.Clip(describeJSONError(err).Error(), oneline.QuoteBytes)) // it may quote the line
 	}
 	if rest := bytes.Trim(line[decoder.InputOffset():], " \t\r\n"); len(rest) > 0 {
 		return fmt.Errorf("more than one JSON value: %.20q", rest)
@@ -345,95 +297,4 @@ func (p *pairing) finish() []Operation {
 // leaveOpen is for an operation without a completion.
 func (o *Operation) leaveOpen(end time.Duration) {
 	o.Complete, o.Error = end, "no completion recorded"
-}
-
-func appendInvoke(to []byte, op *Operation) []byte {
-	to = appendHead(to, op.Invoke, op, "invoke")
-	to = appendValue(to, op.Input)
-	to = appendText(to, `,"node":`, op.Node)
-	return append(to, "}\n"...)
-}
-
-func appendComplete(to []byte, op *Operation, failure string) []byte {
-	to = appendHead(to, op.Complete, op, op.Outcome.String())
-	to = appendValue(to, op.Output)
-	to = appendText(to, `,"served_by":`, op.ServedBy)
-	to = appendText(to, `,"error":`, failure)
-	return append(to, "}\n"...)
-}
-
-func appendEnd(to []byte, now time.Duration) []byte {
-	return fmt.Appendf(to, `{"time":%d,"type":"end"}`+"\n", now)
-}
-
-func appendHead(to []byte, now time.Duration, op *Operation, what string) []byte {
-	to = append(to, `{"time":`...)
-	to = strconv.AppendInt(to, int64(now), 10)
-	to = append(to, `,"process":`...)
-	to = strconv.AppendInt(to, int64(op.Process), 10)
-	to = append(to, `,"type":"`...)
-	to = append(to, what...)
-	to = append(to, '"')
-	to = appendText(to, `,"op":`, string(op.Kind))
-	return appendText(to, `,"key":`, op.Key)
-}
-
-func appendValue(to []byte, value Value) []byte {
-	if value.IsNone() {
-		return to
-	}
-	return value.append(append(to, `,"value":`...))
-}
-
-// appendText appends a name and a JSON string, or nothing for an empty one.
-func appendText(to []byte, name, text string) []byte {
-	if text == "" {
-		return to
-	}
-	return appendQuoted(append(to, name...), text)
-}
-
-func appendQuoted(to []byte, text string) []byte {
-	to = append(to, '"')
-	for i := range len(text) {
-		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			to = append(to, text[:i]...)
-			return append(appendEscaped(to, text[i:]), '"')
-		}
-	}
-	to = append(to, text...)
-	return append(to, '"')
-}
-
-// appendEscaped escapes whatever does not print, so that hostile text cannot
-// disturb a terminal either. Bytes that are not UTF-8 become U+FFFD.
-func appendEscaped(to []byte, text string) []byte {
-	for _, r := range text {
-		switch {
-		case r == '"' || r == '\\':
-			to = append(to, '\\', byte(r))
-		case r == '\n':
-			to = append(to, `\n`...)
-		case unicode.IsPrint(r):
-			to = utf8.AppendRune(to, r)
-		case r > 0xFFFF:
-			high, low := utf16.EncodeRune(r)
-			to = fmt.Appendf(to, `\u%04x\u%04x`, high, low)
-		default:
-			to = fmt.Appendf(to, `\u%04x`, r)
-		}
-	}
-	return to
-}
-
-// clip shortens a text to so many bytes, between two runes.
-func clip(text string, limit int) string {
-	if len(text) <= limit {
-		return text
-	}
-	end := limit
-	for end > limit-utf8.UTFMax && !utf8.RuneStart(text[end]) {
-		end--
-	}
-	return text[:end]
 }

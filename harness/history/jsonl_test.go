@@ -1,4 +1,4 @@
-package history
+package history_test
 
 import (
 	"bytes"
@@ -16,8 +16,12 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
+	. "github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
+
+const headerLine = `{"rashomon":"history","version":2}` + "\n"
 
 // staleRead is testdata/stale_read.jsonl.
 var staleRead = []Operation{
@@ -62,7 +66,7 @@ func TestVersion1(t *testing.T) {
 
 func TestWriteHistory(t *testing.T) {
 	var text bytes.Buffer
-	if err := WriteHistory(&text, History{Operations: staleRead}); err != nil {
+	if err := runfiles.WriteHistory(&text, History{Operations: staleRead}); err != nil {
 		t.Fatal(err)
 	}
 	if diff := gocmp.Diff(fixture(t), text.String()); diff != "" {
@@ -165,7 +169,7 @@ func TestReadHistoryRefuses(t *testing.T) {
 		{"a later version's value", strings.Replace(header, "2", "1", 1) + invoke + `{"time":6,"process":0,"type":"ok","op":"read","value":["x"]}`, `line 3: value ["x"] is not allowed in format version 1`},
 		{"long name", header + `{"` + strings.Repeat("x", 1000) + `":1}`, `line 2: unknown field "xxx`},
 		{"hostile op", header + `{"time":5,"process":0,"type":"ok","op":"\n` + strings.Repeat("x", 1000) + `"}`, `line 2: process 0 completes "\nxxx`},
-		{"long line", header + strings.Repeat("x", lineLimit) + "\n", "line 2: longer than 64 MiB"},
+		{"long line", header + strings.Repeat("x", LineLimit) + "\n", "line 2: longer than 64 MiB"},
 		{"endless spaces", header + strings.Repeat(" ", 2<<20) + "\n", "more than 1 MiB of blank lines or spaces"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -203,7 +207,7 @@ func TestWriteHistoryRefuses(t *testing.T) {
 		{"key", "is not UTF-8", []Operation{{Kind: Read, Key: "a\xc3", Invoke: 1, Complete: 3}}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			err := WriteHistory(io.Discard, History{Operations: test.operations})
+			err := runfiles.WriteHistory(io.Discard, History{Operations: test.operations})
 			if err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("got error %v, want %q", err, test.want)
 			}
@@ -272,7 +276,7 @@ type failer interface{ Fatalf(string, ...any) }
 // rewrite writes h and reads it again.
 func rewrite(t failer, h History) History {
 	var text bytes.Buffer
-	if err := WriteHistory(&text, h); err != nil {
+	if err := runfiles.WriteHistory(&text, h); err != nil {
 		t.Fatalf("%v", err)
 	}
 	again, err := ReadHistory(&text)
@@ -348,4 +352,33 @@ func FuzzReadEvents(f *testing.F) {
 			t.Errorf("not ordered by time: %v", events)
 		}
 	})
+}
+
+// The scanner takes what the recorder writes of operations with integers.
+func TestScanTakes(t *testing.T) {
+	transaction := Operation{
+		Process: 3, Kind: Transact, Invoke: 10e6, Complete: 11e6, Outcome: OK,
+		Input:  JSON([]any{[]any{"append", "x", 7}, []any{"r", 3, nil}}),
+		Output: JSON([]any{[]any{"append", "x", 7}, []any{"r", 3, []int{1, 2}}}),
+	}
+	long := Operation{Process: 4, Kind: ReadAll, Invoke: 12e6, Complete: 13e6, Outcome: OK, Output: Ints(make([]int64, 100_000)...)}
+	later := Operation{Process: 5, Kind: Write, Invoke: 14e6, Complete: 15e6, Outcome: OK, Input: Ints(1)}
+	var text bytes.Buffer
+	if err := runfiles.WriteHistory(&text, History{Operations: slices.Concat(staleRead, []Operation{transaction, long, later})}); err != nil {
+		t.Fatal(err)
+	}
+	scan := NewScan()
+	var longest Value
+	for line := range bytes.Lines(bytes.TrimPrefix(text.Bytes(), []byte(headerLine))) {
+		value, taken := scan(line)
+		if !taken {
+			t.Errorf("%.200q was left to decode", line)
+		}
+		if value.Len() > longest.Len() {
+			longest = value
+		}
+	}
+	if !longest.Equal(long.Output) {
+		t.Errorf("a long value was read as one of %d, or overwritten by a later one", longest.Len())
+	}
 }

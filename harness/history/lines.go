@@ -64,7 +64,7 @@ func (l *lines) Err() error {
 		err = fmt.Errorf("longer than %d MiB", lineLimit>>20)
 	}
 	if err != nil {
-		err = &LineError{l.number + 1, err}
+		err = &textfile.LineError{Line: l.number + 1, Err: err}
 	}
 	return err
 }
@@ -78,7 +78,7 @@ type block[T any] struct {
 
 	values  []T   // of the lines that are not blank, up to a wrong one
 	numbers []int // of these lines
-	wrong   *LineError
+	wrong   *textfile.LineError
 	torn    bool // the wrong line may have been cut off: it is the last one, and not JSON
 }
 
@@ -93,7 +93,7 @@ func (b *block[T]) parseLines() {
 		b.values, b.numbers = append(b.values, *new(T)), append(b.numbers, number)
 		if err := b.parse(line, &b.values[len(b.values)-1]); err != nil {
 			b.values = b.values[:len(b.values)-1]
-			b.wrong = &LineError{number, err}
+			b.wrong = &textfile.LineError{Line: number, Err: err}
 			b.torn = !json.Valid(line) && number == b.before+countLines(b.text)
 			break
 		}
@@ -130,7 +130,7 @@ func parseAll[T any](lines *lines, parser func() func([]byte, *T) error, use fun
 		<-b.parsed
 		for i := range b.values {
 			if err := use(&b.values[i]); err != nil {
-				return "", &LineError{b.numbers[i], err}
+				return "", &textfile.LineError{Line: b.numbers[i], Err: err}
 			}
 		}
 		if b.wrong != nil {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // A long line makes the blocks after it no longer, and nothing is left out.
@@ -45,7 +47,7 @@ func TestParseAllInOrder(t *testing.T) {
 		}
 		return nil
 	})
-	var at *LineError
+	var at *textfile.LineError
 	if torn != "" || !errors.As(err, &at) || at.Line != wrong || used != wrong-1 {
 		t.Errorf("%d were used: %q, %v", used, torn, err)
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"io"
 	"iter"
 	"slices"
 	"strings"
@@ -68,11 +67,6 @@ func (d *dictionary) number(text string) uint64 {
 
 // errNotPacked means that a history holds what Packed has no place for.
 var errNotPacked = errors.New("not a history of registers alone")
-
-// ReadPacked reads what ReadHistory reads. If all operations are those of registers, and
-// no two were invoked at the same moment, they are in the history's Packed, and its
-// Operations are nil; else it is read again from its beginning, as ReadHistory does.
-func ReadPacked(r io.ReadSeeker) (History, error) { return ReadOptions{Pack: true}.ReadHistory(r) }
 
 // packedKinds take as many integers as packedInputs has at their places.
 var (

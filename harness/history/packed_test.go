@@ -28,7 +28,7 @@ func TestPacked(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		packed, err := ReadPacked(strings.NewReader(registers + end))
+		packed, err := ReadOptions{Pack: true}.ReadHistory(strings.NewReader(registers + end))
 		if err != nil || packed.Packed == nil || packed.Operations != nil {
 			t.Fatalf("not packed: %v", err)
 		}
@@ -38,7 +38,7 @@ func TestPacked(t *testing.T) {
 		var each []Operation
 		for o := range packed.Each() {
 			o := *o
-			o.Input, o.Output = o.Input.clone(), o.Output.clone()
+			o.Input, o.Output = Ints(slices.Clone(o.Input.Ints())...), Ints(slices.Clone(o.Output.Ints())...)
 			each = append(each, o)
 		}
 		slices.SortFunc(each, func(a, b Operation) int { return int(a.Invoke - b.Invoke) })
@@ -71,7 +71,7 @@ func TestNotPacked(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", what, err)
 		}
-		got, err := ReadPacked(strings.NewReader(registers + line))
+		got, err := ReadOptions{Pack: true}.ReadHistory(strings.NewReader(registers + line))
 		if diff := cmp.Diff(whole, got); err != nil || diff != "" {
 			t.Errorf("%s: %v (-want +got)\n%s", what, err, diff)
 		}
@@ -85,7 +85,7 @@ func FuzzPacked(f *testing.F) {
 	f.Add([]byte(strings.Replace(registers, "-1", "3", 1)))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		whole, want := ReadHistory(bytes.NewReader(text))
-		packed, err := ReadPacked(bytes.NewReader(text))
+		packed, err := ReadOptions{Pack: true}.ReadHistory(bytes.NewReader(text))
 		if (err == nil) != (want == nil) || err != nil && err.Error() != want.Error() {
 			t.Fatalf("%v, want %v", err, want)
 		}

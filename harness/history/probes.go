@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
-	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // ProbesFile is the file of a run directory that holds [Probes].
@@ -136,23 +135,6 @@ type Assertion struct {
 	Location string `json:"location,omitempty"`
 	// Unlocated marks an assertion of an Antithesis SDK that gave no Location.
 	Unlocated bool `json:"unlocated,omitempty"`
-}
-
-// WriteProbes writes the ProbesFile of a run directory. It does not replace one that a newer
-// version wrote.
-func WriteProbes(dir string, probes *Probes) error {
-	path := filepath.Join(dir, ProbesFile)
-	if err := fileversion.CheckFile(path); err != nil {
-		return err
-	}
-	text, err := json.Marshal(struct {
-		Version int `json:"version"`
-		*Probes
-	}{fileversion.Probes, probes})
-	if err != nil {
-		return err
-	}
-	return textfile.Replace(path, append(text, '\n'), 0o666)
 }
 
 // readProbes reads the ProbesFile of a run directory, if there is one. A file without a version

@@ -26,7 +26,8 @@ func (o ReadOptions) Packs(size int64) bool {
 	return o.Pack && (size > PackAbove || o.MemoryBytes > 0 && uint64(size) > o.MemoryBytes/4)
 }
 
-// ReadHistory is like the function ReadHistory, or like ReadPacked if o.Pack is set and r is an io.Seeker.
+// ReadHistory is like the function ReadHistory. It packs the operations if o.Pack is set, r is an io.Seeker, all of them are
+// operations of registers, and no two were invoked at the same moment.
 func (o ReadOptions) ReadHistory(r io.Reader) (History, error) {
 	if seeker, ok := r.(io.Seeker); ok && o.Pack {
 		h, err := o.readHistory(r, &Packed{byName: map[string]*packedKey{}})

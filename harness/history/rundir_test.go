@@ -1,4 +1,4 @@
-package history
+package history_test
 
 import (
 	"os"
@@ -8,6 +8,9 @@ import (
 	"time"
 
 	gocmp "github.com/google/go-cmp/cmp"
+
+	. "github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 5, 0, time.UTC)
@@ -19,7 +22,7 @@ func TestCreateRunDir(t *testing.T) {
 		"raft-reads-local-register-20260301T120005-2",
 		"raft-reads-local-register-20260301T120005-3",
 	} {
-		dir, err := CreateRunDir(parent, "raft reads=local-register", noon)
+		dir, err := runfiles.CreateDir(parent, "raft reads=local-register", noon)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -44,7 +47,7 @@ func TestCreateRunDirLeavesARealLatestAlone(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(parent, LatestLink, "precious"), 0o777); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := CreateRunDir(parent, "raft", noon); err != nil {
+	if _, err := runfiles.CreateDir(parent, "raft", noon); err != nil {
 		t.Fatal(err)
 	}
 	entries, err := os.ReadDir(parent)
@@ -56,7 +59,7 @@ func TestCreateRunDirLeavesARealLatestAlone(t *testing.T) {
 // Whoever kills the harness may do so before the history has its first line.
 func TestReadRunThatHasJustBegun(t *testing.T) {
 	dir := t.TempDir()
-	if err := WriteManifest(dir, Manifest{Target: "raft"}); err != nil {
+	if err := runfiles.WriteManifest(dir, Manifest{Target: "raft"}); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{HistoryFile, NemesisFile} {
@@ -69,28 +72,10 @@ func TestReadRunThatHasJustBegun(t *testing.T) {
 	}
 }
 
-func TestSafeName(t *testing.T) {
-	for name, want := range map[string]string{
-		"raft":                   "raft",
-		"a/b\\c: d=e":            "a-b-c-d-e",
-		"../../etc":              "etc",
-		"raft-./hot.yaml":        "raft-hot.yaml",
-		"-rf":                    "rf",
-		".hidden":                "hidden",
-		"":                       "run",
-		"日本":                     "run",
-		strings.Repeat("x", 999): strings.Repeat("x", 100),
-	} {
-		if got := safeName(name); got != want {
-			t.Errorf("%q became %q, want %q", name, got, want)
-		}
-	}
-}
-
 // recordRun writes a whole run directory.
 func recordRun(t *testing.T) (dir string, want *Run) {
 	t.Helper()
-	dir, err := CreateRunDir(t.TempDir(), "raft-register", noon)
+	dir, err := runfiles.CreateDir(t.TempDir(), "raft-register", noon)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,10 +83,10 @@ func recordRun(t *testing.T) (dir string, want *Run) {
 		Version: Version, Target: "raft", Workload: "register", Claim: Claim{CAP: "CP"},
 		Nodes: []string{"n1", "n2"}, Seed: 1<<64 - 1, Quiet: time.Second, Started: noon,
 	}
-	if err := WriteManifest(dir, manifest); err != nil {
+	if err := runfiles.WriteManifest(dir, manifest); err != nil {
 		t.Fatal(err)
 	}
-	recorder, err := NewRecorder(dir)
+	recorder, err := runfiles.NewRecorder(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -208,10 +193,10 @@ func TestReadRunNamesOneOfSeveral(t *testing.T) {
 func TestWriteJSONKeepsTheOldFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, ResultFile)
-	if err := WriteJSON(path, 1); err != nil {
+	if err := runfiles.WriteJSON(path, 1); err != nil {
 		t.Fatal(err)
 	}
-	if err := WriteJSON(path, func() {}); err == nil {
+	if err := runfiles.WriteJSON(path, func() {}); err == nil {
 		t.Error("a function is no JSON")
 	}
 	if text, err := os.ReadFile(path); err != nil || string(text) != "1\n" {

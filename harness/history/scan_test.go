@@ -36,26 +36,3 @@ func FuzzScan(f *testing.F) {
 		}
 	})
 }
-
-// The scanner takes what the recorder writes of operations with integers.
-func TestScanTakes(t *testing.T) {
-	var s scanner
-	for _, op := range staleRead {
-		for _, line := range [][]byte{appendInvoke(nil, &op), appendComplete(nil, &op, op.Error), appendEnd(nil, op.Complete)} {
-			if !s.scan(line, new(record)) {
-				t.Errorf("%q was left to decode", line)
-			}
-		}
-	}
-	transaction := Operation{Kind: Transact, Input: JSON([]any{[]any{"append", "x", 7}, []any{"r", 3, nil}}), Output: JSON([]any{[]any{"append", "x", 7}, []any{"r", 3, []int{1, 2}}})}
-	for _, line := range [][]byte{appendInvoke(nil, &transaction), appendComplete(nil, &transaction, "")} {
-		if !s.scan(line, new(record)) {
-			t.Errorf("%q was left to decode", line)
-		}
-	}
-	long := Operation{Kind: ReadAll, Output: Ints(make([]int64, 100_000)...)}
-	var first, second record
-	if line := appendComplete(nil, &long, ""); !s.scan(line, &first) || first.Value.Len() != 100_000 || !s.scan(appendInvoke(nil, &staleRead[0]), &second) || first.Value.At(0) != 0 {
-		t.Errorf("a long value was read as one of %d", first.Value.Len())
-	}
-}

@@ -5,7 +5,6 @@ import (
 	"hash/crc32"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -113,7 +112,7 @@ func ParseSteps(text string) ([]Step, error) {
 		}
 		step, err := parseStep(line)
 		if err != nil {
-			return steps, &LineError{len(steps) + 1, err}
+			return steps, &textfile.LineError{Line: len(steps) + 1, Err: err}
 		}
 		steps = append(steps, step)
 	}
@@ -140,18 +139,6 @@ func parseStep(line string) (Step, error) {
 	return Step{}, fmt.Errorf("%.100q is not a valid step (want TYPE TERM INDEX TEXT, such as append 3 18 set x 590)", line)
 }
 
-// WriteSteps writes a node's steps into a run directory, all or none.
-func WriteSteps(dir, node string, steps []Step) error {
-	if err := os.MkdirAll(filepath.Join(dir, StepsDir), 0o777); err != nil {
-		return err
-	}
-	var text []byte
-	for _, step := range steps {
-		text = append(append(text, step.String()...), '\n')
-	}
-	return textfile.Replace(stepsPath(dir, node), text, 0o666)
-}
-
 // readSteps reads what a run directory has of the nodes' steps; nil if it has none.
 func readSteps(dir string) (map[string][]Step, error) {
 	all, err := listSteps(dir)
@@ -165,7 +152,7 @@ func readSteps(dir string) (map[string][]Step, error) {
 			return nil, err
 		}
 		if all[node], err = ParseSteps(string(text)); err != nil {
-			return nil, InFile(path, err)
+			return nil, textfile.InFile(path, err)
 		}
 	}
 	return all, nil

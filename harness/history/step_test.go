@@ -1,4 +1,4 @@
-package history
+package history_test
 
 import (
 	"path/filepath"
@@ -6,6 +6,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	. "github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 func TestSteps(t *testing.T) {
@@ -15,10 +18,10 @@ func TestSteps(t *testing.T) {
 		{Type: Appended, Term: 2, Index: 18, Text: CommandText("set x\n1")}, {Type: Truncated, Term: 3, Index: 18},
 		{Type: Committed, Term: 3, Index: 17}, {Type: Compacted, Term: 2, Index: 17}, {Type: Cut, Text: "the disk was full"},
 	}
-	if err := WriteSteps(dir, "n1", want); err != nil {
+	if err := runfiles.WriteSteps(dir, "n1", want); err != nil {
 		t.Fatal(err)
 	}
-	got, err := readSteps(dir)
+	got, err := ReadSteps(dir)
 	if diff := cmp.Diff(map[string][]Step{"n1": want}, got); diff != "" || err != nil {
 		t.Error(diff, err)
 	}
@@ -47,7 +50,7 @@ func TestCommandText(t *testing.T) {
 		t.Errorf("%q and %q", a, b)
 	}
 	long := strings.Repeat("x", 1000)
-	if a, b := CommandText(long+"1"), CommandText(long+"2"); a == b || len(a) > maxCommand+30 {
+	if a, b := CommandText(long+"1"), CommandText(long+"2"); a == b || len(a) > MaxCommand+30 {
 		t.Errorf("%q and %q", a, b)
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // StepsOf yields a node's steps in order. Unlike Steps, it also works after [ReadOptions.LeaveSteps],
@@ -21,7 +23,7 @@ func (r *Run) StepsOf(node string) iter.Seq[Step] {
 	return func(yield func(Step) bool) {
 		path := stepsPath(r.Dir, node)
 		if err := scanSteps(path, yield); err != nil {
-			yield(Step{Type: Cut, Text: CommandText(InFile(path, err).Error())})
+			yield(Step{Type: Cut, Text: CommandText(textfile.InFile(path, err).Error())})
 		}
 	}
 }
@@ -62,7 +64,7 @@ func scanSteps(path string, yield func(Step) bool) error {
 		}
 		step, err := parseStep(line[:len(line)-1])
 		if err != nil {
-			return &LineError{number, err}
+			return &textfile.LineError{Line: number, Err: err}
 		}
 		if !yield(step) {
 			return nil

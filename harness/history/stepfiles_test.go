@@ -1,4 +1,4 @@
-package history
+package history_test
 
 import (
 	"errors"
@@ -7,6 +7,9 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	. "github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 func TestPackedRunLeavesStepsOnDisk(t *testing.T) {
@@ -15,7 +18,7 @@ func TestPackedRunLeavesStepsOnDisk(t *testing.T) {
 	for at := range time.Duration(100) {
 		written.History.Operations = append(written.History.Operations, Operation{Kind: Read, Key: "x", Outcome: OK, Invoke: 2*at + 1, Complete: 2*at + 2})
 	}
-	if err := errors.Join(WriteRun(dir, written), WriteSteps(dir, "n1", want)); err != nil {
+	if err := errors.Join(runfiles.WriteRun(dir, written), runfiles.WriteSteps(dir, "n1", want)); err != nil {
 		t.Fatal(err)
 	}
 	var run *Run

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"unicode/utf8"
+
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 )
 
 const (
@@ -44,7 +46,7 @@ func Ints(integers ...int64) Value {
 // become one; []byte is written as base64.
 func JSON(v any) Value {
 	if text, ok := v.(string); ok && utf8.ValidString(text) {
-		text = string(appendQuoted(nil, text))
+		text = string(oneline.AppendJSON(nil, text))
 		return Value{other: &text}
 	}
 	text, err := json.Marshal(v)
@@ -92,7 +94,7 @@ func (v Value) String() string {
 	if v.other != nil {
 		return *v.other
 	}
-	return string(v.append(nil))
+	return string(v.AppendJSON(nil))
 }
 
 // Decode unmarshals the value into what into points to, as encoding/json does. One
@@ -104,7 +106,7 @@ func (v Value) Decode(into any) error {
 	case len(v.integers) == 1 && json.Unmarshal(strconv.AppendInt(nil, v.integers[0], 10), into) == nil:
 		return nil
 	}
-	return json.Unmarshal(v.append(nil), into)
+	return json.Unmarshal(v.AppendJSON(nil), into)
 }
 
 // Recordable returns an error if the value is too long to be recorded: more than
@@ -120,7 +122,7 @@ func (v Value) Recordable() error {
 }
 
 // MarshalJSON writes what String returns.
-func (v Value) MarshalJSON() ([]byte, error) { return v.append(nil), nil }
+func (v Value) MarshalJSON() ([]byte, error) { return v.AppendJSON(nil), nil }
 
 // UnmarshalJSON accepts any JSON that is UTF-8 and nested at most 64 levels deep.
 func (v *Value) UnmarshalJSON(text []byte) error {
@@ -271,12 +273,8 @@ func parseInteger(text []byte) (integer int64, length int) {
 }
 
 // clone has integers of its own.
-func (v Value) clone() Value {
-	v.integers = slices.Clone(v.integers)
-	return v
-}
-
-func (v Value) append(to []byte) []byte {
+// AppendJSON appends what MarshalJSON returns.
+func (v Value) AppendJSON(to []byte) []byte {
 	if v.other != nil {
 		return append(to, *v.other...)
 	}
@@ -307,7 +305,7 @@ func appendJSON(to []byte, tree any, levels int) (_ []byte, err error) {
 		}
 		return append(to, tree...), nil
 	case string:
-		return appendQuoted(to, tree), nil
+		return oneline.AppendJSON(to, tree), nil
 	case []any:
 		to = append(to, '[')
 		for i, element := range tree {
@@ -326,7 +324,7 @@ func appendJSON(to []byte, tree any, levels int) (_ []byte, err error) {
 		if i > 0 {
 			to = append(to, ',')
 		}
-		to = append(appendQuoted(to, name), ':')
+		to = append(oneline.AppendJSON(to, name), ':')
 		if to, err = appendJSON(to, fields[name], levels-1); err != nil {
 			return nil, err
 		}

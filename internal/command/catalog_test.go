@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/worker/catalog"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -201,12 +202,12 @@ func TestCatalogMatchesWorlds(t *testing.T) {
 	}
 	for i, world := range catalog.Worlds {
 		diagnosis := diagnoses[i]
-		if diagnosis.World != world.Name || len(diagnosis.Faults) != len(cluster.Faults) {
+		if diagnosis.World != world.Name || len(diagnosis.Faults) != len(worlds.Faults) {
 			t.Fatalf("got %+v, want every fault of world %s", diagnosis, world.Name)
 		}
 		// A world that cannot start gives the same reason for every fault that it would have
 		// tried, including kill. Any other reason is a fault that it never supports.
-		unavailable := diagnosis.Faults[slices.Index(cluster.Faults, cluster.KillFault)].Reason
+		unavailable := diagnosis.Faults[slices.Index(worlds.Faults, cluster.KillFault)].Reason
 		for _, answer := range diagnosis.Faults {
 			if world.Name == "kubernetes" { // It repeats its first failure for every fault, so ask a new one.
 				answer.Reason = fmt.Sprint(kubernetes.World().Supports(t.Context(), answer.Fault))

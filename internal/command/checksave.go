@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
@@ -42,13 +43,13 @@ func saveChecked(dir string, run *history.Run, result checker.Result, hasOtherCl
 			return err
 		}
 		if hasOtherClaim {
-			if err := history.WriteManifest(dir, run.Manifest); err != nil {
+			if err := runfiles.WriteManifest(dir, run.Manifest); err != nil {
 				return err
 			}
 		}
 	}
 	run.Dir = dir
-	if err := history.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {
+	if err := runfiles.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {
 		return err
 	}
 	return runreport.WriteRun(run, result)

@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/internal/worker"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -78,7 +79,7 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	if _, standing := trial.World.(cluster.Standing); standing {
+	if _, standing := trial.World.(worlds.Standing); standing {
 		return fmt.Errorf("--world %s: check-target kills a node, so it cannot use an existing cluster; use --world process or docker", f.given.World)
 	}
 	foreground, err := f.of.foreground(command, trial)

@@ -79,7 +79,7 @@ func (c Command) completeWorkload(_ *cobra.Command, _ []string, typed string) ([
 }
 
 func completeWorld(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
-	names := xslices.Map(worlds, cluster.World.Name)
+	names := xslices.Map(allWorlds, cluster.World.Name)
 	names = startingWith(typed, append(names, attachWord))
 	if slices.Equal(names, []string{attachWord}) {
 		return names, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace

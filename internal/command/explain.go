@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/diagnose/failedrun"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/reports"
@@ -97,7 +98,7 @@ func (c Command) explain(command *cobra.Command, failed *failedrun.Run, failing 
 	case explanation.Version == 0 || err != nil && !interrupted():
 		return failureError{err}
 	case interrupted():
-		oneline.Fprintf(command.ErrOrStderr(), "interrupted; saved what the continuations so far show in %s\n", filepath.Join(dir, history.ExplanationFile))
+		oneline.Fprintf(command.ErrOrStderr(), "interrupted; saved what the continuations so far show in %s\n", filepath.Join(dir, runfiles.ExplanationFile))
 	}
 	out, result, similar := details(command), outputOf(command), c.similarRuns(command, dir, failed.Similar)
 	result.document, result.report = explanation, filepath.Join(dir, history.ReportFile)

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/worker/catalog"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // pages is the URL of the documentation, which an installed binary does not include.
@@ -170,7 +171,7 @@ compiles for minutes, which the first simulated run then need not do.`,
 		RunE: func(command *cobra.Command, _ []string) error {
 			ctx, out, progress := command.Context(), command.OutOrStdout(), command.ErrOrStderr()
 			var all []worldDiagnosis
-			for _, world := range worlds {
+			for _, world := range allWorlds {
 				diagnosis, err := examine(ctx, world, out, progress)
 				if err != nil {
 					return err
@@ -196,7 +197,7 @@ compiles for minutes, which the first simulated run then need not do.`,
 func diagnoseWorld(ctx context.Context, world cluster.World, progress io.Writer) (worldDiagnosis, error) {
 	defer live.To(progress).Time("world "+world.Name(), "probing, %.0f s …")()
 	diagnosis := worldDiagnosis{World: world.Name()}
-	for _, fault := range cluster.Faults {
+	for _, fault := range worlds.Faults {
 		result := faultDiagnosis{Fault: fault, Supported: true}
 		if err := world.Supports(ctx, fault); err != nil {
 			if ctx.Err() != nil {

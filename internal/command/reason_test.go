@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/results/campaign"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -70,7 +71,7 @@ func TestReportNamesFamiliesWithoutFaults(t *testing.T) {
 	for _, family := range []string{"powerloss", "slowdisk"} {
 		run.Events = append(run.Events, history.Event{Type: history.Skip, Family: family, Reason: "user namespaces are forbidden"})
 	}
-	if err := history.WriteRun(dir, run); err != nil {
+	if err := runfiles.WriteRun(dir, run); err != nil {
 		t.Fatal(err)
 	}
 	const want = "Not tested: some fault families were skipped (powerloss, slowdisk); the run ended before some fault families were due ("

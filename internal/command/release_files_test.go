@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/command"
 	"github.com/rashomon-io/rashomon/internal/results/campaign"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/textbook"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/reports/runreport"
@@ -179,7 +180,7 @@ func TestProbesFileHasAVersion(t *testing.T) {
 	if err != nil || unversioned.Probes == nil {
 		t.Fatalf("no probes: %v", err)
 	}
-	if err := history.WriteProbes("sim", unversioned.Probes); err != nil {
+	if err := runfiles.WriteProbes("sim", unversioned.Probes); err != nil {
 		t.Fatal(err)
 	}
 	if again, err := history.ReadRun("sim"); err != nil || !reflect.DeepEqual(again.Probes, unversioned.Probes) {
@@ -187,7 +188,7 @@ func TestProbesFileHasAVersion(t *testing.T) {
 	}
 	edit(t, "sim/probes.json", `"version":1`, `"version":99,"samples":{}`)
 	requireRefused(t, "probes.json: the file has format version 99", "check sim", "shrink sim", "export --edn sim")
-	if err := history.WriteProbes("sim", unversioned.Probes); err == nil {
+	if err := runfiles.WriteProbes("sim", unversioned.Probes); err == nil {
 		t.Error("WriteProbes replaced a newer file")
 	}
 }
@@ -270,10 +271,10 @@ func TestNewerFilesAreRefusedAndLeftUntouched(t *testing.T) {
 	}
 
 	for file, rewrite := range map[string]func() error{
-		run + "/trial.json":       func() error { return history.WriteRun(run, &history.Run{}) },
-		run + "/result.json":      func() error { return history.WriteJSON(run+"/result.json", checker.Result{}) },
+		run + "/trial.json":       func() error { return runfiles.WriteRun(run, &history.Run{}) },
+		run + "/result.json":      func() error { return runfiles.WriteJSON(run+"/result.json", checker.Result{}) },
 		"compare/comparison.json": func() error { return reports.WriteComparison("compare", reports.Comparison{}) },
-		"textbook/textbook.json":  func() error { return history.WriteJSON("textbook/textbook.json", textbook.Textbook{}) },
+		"textbook/textbook.json":  func() error { return runfiles.WriteJSON("textbook/textbook.json", textbook.Textbook{}) },
 	} {
 		t.Run("rewrite/"+file, func(t *testing.T) {
 			t.Chdir(copyOf(t, "c37197a"))

@@ -29,6 +29,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/nemesis"
@@ -44,7 +45,7 @@ const attachWord = "attach:"
 const runDuration = harness.DefaultDuration
 
 // worlds are what --world names, besides.
-var worlds = []cluster.World{process.World(), netns.World(), docker.World(), kubernetes.World(), sim.World()}
+var allWorlds = []cluster.World{process.World(), netns.World(), docker.World(), kubernetes.World(), sim.World()}
 
 // trialFlags are what run and compare have in common.
 type trialFlags struct {
@@ -176,9 +177,9 @@ func namedWorld(t spec.Trial, target harness.Target) (cluster.World, error) {
 }
 
 func worldByName(name string) (cluster.World, error) {
-	names := xslices.Map(worlds, cluster.World.Name)
+	names := xslices.Map(allWorlds, cluster.World.Name)
 	if i := slices.Index(names, name); i >= 0 {
-		return worlds[i], nil
+		return allWorlds[i], nil
 	}
 	return nil, fmt.Errorf("unknown world %q (available: %s, attach:FILE)", name, strings.Join(names, ", "))
 }
@@ -191,7 +192,7 @@ func (f *trialFlags) prepare(name string) error {
 	if f.dir != "" {
 		return makeEmptyDir(f.dir)
 	}
-	dir, err := history.CreateRunDir("runs", name, time.Now())
+	dir, err := runfiles.CreateDir("runs", name, time.Now())
 	if err != nil {
 		return failureError{err}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/compare"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/nemesis"
@@ -51,7 +52,7 @@ func TestClockCaseCounts(t *testing.T) {
 
 	result, text := compareUnder(t, spec.DefaultNemesis, strict)
 	cases := result.Comparison.Systems[0].Cases
-	i := slices.IndexFunc(cases, func(c reports.Case) bool { return c.Family == history.FamilyClock.Name })
+	i := slices.IndexFunc(cases, func(c reports.Case) bool { return c.Family == family.Clock.Name })
 	if i < 0 || cases[i].Lost.Certain == 0 || result.AsClaimed != checker.NotAsClaimed || !strings.HasPrefix(text, "FAIL: ") {
 		t.Errorf("by default, want a broken claim and a clock case with losses; got %s", text)
 	}

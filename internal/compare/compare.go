@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/compare/experiment"
 	"github.com/rashomon-io/rashomon/internal/results/promises"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/reports"
@@ -146,7 +147,7 @@ func newComparison(systems []System, options Options) (*comparison, error) {
 
 func (c *comparison) makeDir() (err error) {
 	if c.Dir == "" {
-		c.Dir, err = history.CreateRunDir("runs", "compare", time.Now())
+		c.Dir, err = runfiles.CreateDir("runs", "compare", time.Now())
 		return err
 	}
 	entries, _ := os.ReadDir(c.Dir) // MkdirAll reports an unusable path

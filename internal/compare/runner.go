@@ -6,12 +6,12 @@ import (
 	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/compare/experiment"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
 
@@ -60,7 +60,7 @@ func (s System) leavesSizeOpen(trial harness.Trial) bool {
 }
 
 func isAttached(trial harness.Trial) bool {
-	_, attached := trial.World.(cluster.Standing)
+	_, attached := trial.World.(worlds.Standing)
 	return attached
 }
 

@@ -13,7 +13,6 @@ var faultFamilies = subject{
 	names:   xslices.Map(history.Families, func(f history.Family) string { return f.Name }),
 	operand: regexp.MustCompile(`(?i)famil|\.Of\(\)`),
 	rowType: regexp.MustCompile(`^(Family|Row)$`),
-	aliases: regexp.MustCompile(`^harness/history\.Family[A-Z]`),
 	tables:  []string{"internal/fault/family"},
 	exceptions: map[string]string{
 		"checker/internal/trial/requested.go:formerAll": "lists what all meant in old stored runs, which no new row may change",

@@ -20,7 +20,7 @@ type subject struct {
 	// operand matches the expressions that may hold such a name. The names are ordinary words, which other code uses too.
 	operand *regexp.Regexp
 	// rowType matches the types of the package-level variables that stand for one row, and aliases the other names that
-	// do, as DIRECTORY.NAME.
+	// do, if any, as DIRECTORY.NAME.
 	rowType, aliases *regexp.Regexp
 	// types matches the types that stand for one row, in the same form. It may be nil.
 	types *regexp.Regexp
@@ -53,15 +53,14 @@ func (s subject) check(t *testing.T, sources []source) {
 
 func TestComparisonsAreFound(t *testing.T) {
 	const header = `package p
-		import "github.com/rashomon-io/rashomon/harness/history"
 		var wipe = Family{}
 		func f() {`
 	for code, want := range map[string]int{
 		`_ = e.Family == "kill"`:                               1,
 		`_ = "kill" != family`:                                 1,
-		`_ = e.Family == history.FamilyKill.Name`:              1,
+		`_ = e.Family == wipe.Name`:                            1,
 		`_ = f == &wipe`:                                       1,
-		`_ = f.Is(history.FamilyKill)`:                         1,
+		`_ = f.Is(wipe)`:                                       1,
 		`_ = faults.has("clock")`:                              1,
 		`_ = slices.Contains(families, "kill")`:                1,
 		`_ = slices.Contains([]string{"kill", "stop"}, x)`:     1,
@@ -69,7 +68,7 @@ func TestComparisonsAreFound(t *testing.T) {
 		`switch e.Family { case "kill", "pause": }`:            2,
 		`_ = verb == "kill"`:                                   0,
 		`_ = e.Family == other.Family`:                         0,
-		`inject(history.FamilyKill)`:                           0,
+		`inject(wipe)`:                                         0,
 		`_ = []string{"kill", "stop", "pause", "rm", "start"}`: 0,
 	} {
 		files := token.NewFileSet()

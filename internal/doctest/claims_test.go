@@ -61,7 +61,6 @@ func TestClaimReadsAreFound(t *testing.T) {
 		"_ = given.Expect":                                  1,
 		"_ = given.For(name).Linearizable()":                1,
 		"a, b := 1, target.Claim; _, _ = a, b.Guarantees":   1,
-		"g, _ := history.ParseGuarantee(text)":              1,
 		"p := policy.Of(given); _ = p.Known()":              0,
 		"_, _ = result.Guarantees, given.Validate()":        0,
 		"run.Manifest.Claim = history.Claim{Allow: others}": 0,
@@ -85,7 +84,7 @@ func claimReads(t *testing.T, name, source string) (reads []string) {
 		claims := claimVariables{}
 		ast.Inspect(declaration, func(node ast.Node) bool {
 			claims.declare(node)
-			if s, ok := node.(*ast.SelectorExpr); ok && (s.Sel.Name == "ParseGuarantee" || isPartOfClaim(s.Sel.Name) && claims.has(s.X)) {
+			if s, ok := node.(*ast.SelectorExpr); ok && isPartOfClaim(s.Sel.Name) && claims.has(s.X) {
 				reads = append(reads, files.Position(s.Pos()).String()+" uses "+s.Sel.Name)
 			}
 			return true

@@ -186,7 +186,7 @@ func (s scanner) isName(e ast.Expr) bool {
 // isRow reports whether e is a row, its address or its name.
 func (s scanner) isRow(e ast.Expr) bool {
 	e = withoutAddress(e)
-	if name := s.qualified(e); s.rows[name] || s.aliases.MatchString(name) {
+	if name := s.qualified(e); s.rows[name] || s.aliases != nil && s.aliases.MatchString(name) {
 		return true
 	}
 	switch e := e.(type) {

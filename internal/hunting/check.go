@@ -18,7 +18,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/search/mix"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/gotest"
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
@@ -125,7 +124,7 @@ type checkCall struct {
 }
 
 // ofSystem reports whether advice can name the fields of a rashomontest.System.
-func (c *checkCall) ofSystem() bool { return traits.Of(&c.trial.Target).OfSystem }
+func (c *checkCall) ofSystem() bool { return caller.TraitsOf(&c.trial.Target).OfSystem }
 
 // testContext returns a context that ends at an interrupt or before go test's timeout. The caller must report its
 // result before it calls done.

@@ -14,7 +14,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/internal/node/env"
-	"github.com/rashomon-io/rashomon/internal/node/linked"
 	"github.com/rashomon-io/rashomon/internal/node/nodekind"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
@@ -50,7 +49,7 @@ func (c *checkCall) asWorker() (result Result, isWorker bool) {
 func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.Trial, error) {
 	base, command := c.trial, c.command(described)
 	if c.looksForRaces(described) {
-		base.World, command = linked.World(worldrules.Netns), c.command(spec.Trial{})
+		base.World, command = worldrules.Linked(worldrules.Netns), c.command(spec.Trial{})
 	}
 	trial, err := c.options.Catalog.Apply(ctx, described.Or(spec.Trial{Engine: c.trial.Options.Engine}), base) // not a replayed run's engine
 	trial.Command, trial.Repeat, trial.Progress = command, nil, c.workerProgress()
@@ -62,7 +61,7 @@ func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.
 
 // looksForRaces reports whether a trial is the one in real time with which a simulated hunt ends. It has no seed to save.
 func (c *checkCall) looksForRaces(t spec.Trial) bool {
-	inNetns := t.World == worldrules.Netns && linked.World(t.World) != nil
+	inNetns := t.World == worldrules.Netns && worldrules.Linked(t.World) != nil
 	return inNetns && t.Replay == "" && worker.IsVirtual(c.trial.World)
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/compare/experiment"
 	"github.com/rashomon-io/rashomon/internal/fault/cases"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/search/mix"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/worker"
@@ -83,7 +84,7 @@ func runComparison(ctx context.Context, t testing.TB, sides []*side) error {
 			return err
 		}
 	}
-	dir, err := history.CreateRunDir(sides[0].search.options.Dir, "compare", time.Now())
+	dir, err := runfiles.CreateDir(sides[0].search.options.Dir, "compare", time.Now())
 	if err != nil {
 		return err
 	}

@@ -12,13 +12,13 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/cue"
-	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/results/findings"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
@@ -47,7 +47,7 @@ func newEpisodeTally() *episodeTally {
 
 // add counts the episodes of a run directory.
 func (t *episodeTally) add(dir string) {
-	events, _ := eventfile.Read(filepath.Join(dir, history.NemesisFile)) // What cannot be read only lowers the counts.
+	events, _ := runfiles.EventsIn(filepath.Join(dir, history.NemesisFile)) // What cannot be read only lowers the counts.
 	for _, e := range events {
 		switch cue.Of(e) {
 		case cue.End:

@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
 )
@@ -15,7 +16,7 @@ func TestFindingsShareOneBudgetAndSayWhatItSkipped(t *testing.T) {
 	var findings []Finding
 	for _, name := range []anomaly.Name{anomaly.StaleRead, anomaly.LostCommit} {
 		dir := t.TempDir()
-		if err := history.WriteRun(dir, &history.Run{Manifest: history.Manifest{Version: history.Version, Virtual: true}}); err != nil {
+		if err := runfiles.WriteRun(dir, &history.Run{Manifest: history.Manifest{Version: history.Version, Virtual: true}}); err != nil {
 			t.Fatal(err)
 		}
 		findings = append(findings, Finding{Example: Example{Violation: anomaly.Violation{Anomaly: name}, Dir: dir, Checked: true}})

@@ -13,8 +13,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
@@ -122,7 +122,7 @@ func (f *Finding) identify() {
 	}
 	run := &history.Run{Dir: f.Dir}
 	run.Manifest, _ = history.ReadManifest(f.Dir) // The hunt has read both files before.
-	run.Events, _ = eventfile.Read(filepath.Join(f.Dir, history.NemesisFile))
+	run.Events, _ = runfiles.EventsIn(filepath.Join(f.Dir, history.NemesisFile))
 	f.ID = cause.Identity(run, f.Violation)
 }
 
@@ -130,7 +130,7 @@ func (f *Finding) identify() {
 // means the end of the run.
 func lastFault(dir string, before time.Duration) (string, error) {
 	family := "none"
-	events, err := eventfile.Read(filepath.Join(dir, history.NemesisFile))
+	events, err := runfiles.EventsIn(filepath.Join(dir, history.NemesisFile))
 	if errors.Is(err, fs.ErrNotExist) { // a node panicked before the workload began
 		return family, nil
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
-	"github.com/rashomon-io/rashomon/internal/node/linked"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
@@ -20,7 +19,7 @@ type namespaces struct{ cluster.World }
 func (namespaces) Name() string { return worldrules.Netns }
 
 func linkNamespaces() {
-	linked.Add(worldrules.Netns, func() cluster.World { return namespaces{process.World()} })
+	worldrules.Link(worldrules.Netns, func() cluster.World { return namespaces{process.World()} })
 }
 
 func setWorld(t *testing.T, name string) {
@@ -46,7 +45,7 @@ func TestWorldFlag(t *testing.T) {
 			continue
 		}
 		setWorld(t, name)
-		for _, own := range []cluster.World{sim.World(), process.World(), linked.World(worldrules.Netns)} {
+		for _, own := range []cluster.World{sim.World(), process.World(), worldrules.Linked(worldrules.Netns)} {
 			if got := callOf(t, own, cluster.Program{Path: "store"}).trial.World.Name(); got != name {
 				t.Errorf("-rashomon.world %s moved a trial from %s to %s", name, own.Name(), got)
 			}

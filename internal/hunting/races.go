@@ -22,7 +22,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
-	"github.com/rashomon-io/rashomon/internal/node/linked"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/internal/worker/testlog"
@@ -79,7 +78,7 @@ func (s *search) checkRaces(ctx context.Context, totals *tally) error {
 }
 
 func lacksNetns(ctx context.Context) error {
-	world := linked.World(worldrules.Netns)
+	world := worldrules.Linked(worldrules.Netns)
 	if world == nil {
 		return errors.New("this program does not import harness/cluster/netns")
 	}

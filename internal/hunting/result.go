@@ -6,10 +6,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/diagnose/shrink"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
@@ -106,7 +106,7 @@ type Finding struct {
 	// SavedDir is the directory under testdata in which [Check] saved the failure.
 	SavedDir string
 	// Explanation is that of the run in Dir, if Options.Explain is set and that run could be replayed.
-	Explanation *history.Explanation
+	Explanation *runfiles.Explanation
 
 	shrunk  *shrink.Result
 	similar fixcheck.Record // of the shrunk run; may be nil

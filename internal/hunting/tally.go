@@ -20,7 +20,6 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/claims"
-	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -29,6 +28,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/results/findings"
 	"github.com/rashomon-io/rashomon/internal/results/promises"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 	"github.com/rashomon-io/rashomon/internal/worker/testlog"
@@ -170,7 +170,7 @@ func (t *tally) addFacts(run trialloop.Run) {
 // addUncheckedFaults counts the faults of a run that has no result, and returns them.
 func (t *tally) addUncheckedFaults(dir string) map[string]int {
 	faults := map[string]int{}
-	events, _ := eventfile.Read(filepath.Join(dir, history.NemesisFile)) // The run may have ended before it had any.
+	events, _ := runfiles.EventsIn(filepath.Join(dir, history.NemesisFile)) // The run may have ended before it had any.
 	for _, e := range events {
 		if e.Type == history.Inject {
 			faults[e.Family]++
@@ -233,7 +233,7 @@ func (t *tally) save(run trialloop.Run, report func(dir string) error) (string, 
 }
 
 func (t *tally) copy(run trialloop.Run, report func(dir string) error) (string, error) {
-	dir, err := history.CreateRunDir(t.options.Dir, run.Manifest.System()+"-"+run.Manifest.Workload, time.Now())
+	dir, err := runfiles.CreateDir(t.options.Dir, run.Manifest.System()+"-"+run.Manifest.Workload, time.Now())
 	if err != nil {
 		return "", err
 	}

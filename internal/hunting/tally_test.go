@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
@@ -32,7 +33,7 @@ func recorded(t *testing.T, seed uint64, fault string, result checker.Result, er
 		Events:   []history.Event{{Type: history.Inject, Fault: 1, Family: fault, Time: time.Second}},
 	}
 	dir := t.TempDir()
-	if err := history.WriteRun(dir, run); err != nil {
+	if err := runfiles.WriteRun(dir, run); err != nil {
 		t.Fatal(err)
 	}
 	return trialloop.NewRun(spec.Trial{Seed: seed}, pool.Outcome{Dir: dir, Result: result, Err: err})
@@ -215,7 +216,7 @@ func TestTheLossBesideAWitnessIsThatOfItsRun(t *testing.T) {
 		result := violating(time.Second, anomaly.LostCommit)
 		result.LostCommits = counts.Bounds{Certain: lost, Possible: lost}
 		run := recorded(t, uint64(i+1), "kill", result, nil)
-		if err := history.WriteJSON(filepath.Join(run.Dir, history.ResultFile), result); err != nil {
+		if err := runfiles.WriteJSON(filepath.Join(run.Dir, history.ResultFile), result); err != nil {
 			t.Fatal(err)
 		}
 		runs = append(runs, run)

@@ -10,7 +10,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
-	"github.com/rashomon-io/rashomon/internal/node/linked"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/catalog"
@@ -69,9 +68,9 @@ func (c *checkCall) otherWorld(name string) (cluster.World, error) {
 		return nil, fmt.Errorf("the nodes of %s are containers of testcontainers-go, which run only in docker and sim", c.trial.Target)
 	}
 	lookup := func(name string) (cluster.World, error) {
-		world := linked.World(name)
+		world := worldrules.Linked(name)
 		if world == nil && name != worldrules.Process {
-			has := strings.Join(append([]string{worldrules.Sim, worldrules.Process}, linked.Names()...), ", ")
+			has := strings.Join(append([]string{worldrules.Sim, worldrules.Process}, worldrules.LinkedNames()...), ", ")
 			return nil, fmt.Errorf("this test binary has only the worlds %s; %s", has, cmp.Or(howToLink[name], "set the World in the test"))
 		}
 		return world, nil

@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/command"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // flags are those of the command.
@@ -89,7 +90,7 @@ func (f flags) run(c *cobra.Command, systems []harness.System, claims []Claim, n
 		p.command += " --world " + f.world
 	}
 	var err error
-	if p.dir, err = history.CreateRunDir("runs", "textbook", time.Now()); err != nil {
+	if p.dir, err = runfiles.CreateDir("runs", "textbook", time.Now()); err != nil {
 		return err
 	}
 	book := Textbook{Version: fileversion.Textbook, Command: strings.Join(append([]string{p.command}, names...), " "), World: f.world, Seed: f.seed, Began: time.Now().UTC()}

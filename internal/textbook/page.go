@@ -12,6 +12,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/reports"
 )
 
@@ -26,7 +27,7 @@ const mostFigures = 6
 
 // publish writes textbook.json and report.html into the directory.
 func (b Textbook) publish(dir string) error {
-	if err := history.WriteJSON(filepath.Join(dir, File), b); err != nil {
+	if err := runfiles.WriteJSON(filepath.Join(dir, File), b); err != nil {
 		return err
 	}
 	page := reports.Findings{Title: "Textbook claims, tested", Lines: []string{

@@ -10,8 +10,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/worker/catalog"
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
@@ -86,7 +86,7 @@ func putExamination(dir string, found harness.Examination) error {
 			*err = nil
 		}
 	}
-	return history.WriteJSON(filepath.Join(dir, examinationFile), sent)
+	return runfiles.WriteJSON(filepath.Join(dir, examinationFile), sent)
 }
 
 func takeExamination(dir string) (harness.Examination, error) {

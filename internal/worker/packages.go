@@ -5,12 +5,12 @@ import (
 	"io"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // BuildPackages builds the Go packages that the trial's nodes and clients need in its world. Workers
@@ -18,7 +18,7 @@ import (
 func BuildPackages(ctx context.Context, trial harness.Trial, progress io.Writer) error {
 	target := trial.Target
 	report := func(step string) { oneline.Fprintf(progress, "%s: %s\n", target, step) }
-	switch _, attached := trial.World.(cluster.Standing); {
+	switch _, attached := trial.World.(worlds.Standing); {
 	case trial.World.Name() == worldrules.Docker: // The first worker builds the packages and probes the engine for all.
 		_ = gobuild.Share() // A worker that needs the cache reports why it cannot be opened.
 	case !attached:
@@ -26,7 +26,7 @@ func BuildPackages(ctx context.Context, trial harness.Trial, progress io.Writer)
 			return err
 		}
 	}
-	if traits.Of(&target).InstallBuildsClients && target.Install != nil {
+	if caller.TraitsOf(&target).InstallBuildsClients && target.Install != nil {
 		return target.Install(ctx, trial.World.Name(), report)
 	}
 	return nil

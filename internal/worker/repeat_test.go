@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/exact"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
@@ -40,7 +41,7 @@ func recordAsked(t *testing.T) string {
 	}
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	if err == nil {
-		err = history.WriteRun(dir, &history.Run{Manifest: manifest, Events: events})
+		err = runfiles.WriteRun(dir, &history.Run{Manifest: manifest, Events: events})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/internal/worker/testlog"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -150,6 +151,6 @@ func Limit(trial harness.Trial) time.Duration {
 
 // IsVirtual reports whether the world runs in virtual time.
 func IsVirtual(world cluster.World) bool {
-	_, virtual := world.(cluster.Virtual)
+	_, virtual := world.(worlds.Virtual)
 	return virtual
 }

@@ -33,6 +33,4 @@ func WriteRun(run *history.Run, result checker.Result) error {
 }
 
 // WriteHunt writes the page of a hunt.
-//
-// Deprecated: For Rashomon's own use. Its argument has an internal type.
 func WriteHunt(path string, hunt findings.Hunt) error { return view.WriteHunt(path, hunt) }

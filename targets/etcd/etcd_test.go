@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -70,7 +71,7 @@ func TestClaim(t *testing.T) {
 	for _, noFsync := range []bool{false, true} {
 		claim := Target(Options{noFsync: noFsync}).Claim
 		for _, name := range []anomaly.Name{anomaly.LostCommit, anomaly.GSingle.InRealTime()} {
-			if got := claim.Admits(string(name)); got != noFsync {
+			if got := slices.Contains(claim.Expect, string(name)); got != noFsync {
 				t.Errorf("unsafe-no-fsync=%t: admits %s: %t", noFsync, name, got)
 			}
 		}

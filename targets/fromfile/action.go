@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const (
@@ -150,7 +151,7 @@ func (a *asker) act(ctx context.Context, s *step, q question, output io.Writer) 
 		for name, port := range q.place.Ports {
 			r.Ports[name] = port.Listen
 		}
-	} else if cluster.Contained(q.place.World) && s.Go == "" {
+	} else if worlds.Contained(q.place.World) && s.Go == "" {
 		return nil, fmt.Errorf("the %s world cannot run commands on a node; use --world docker", q.place.World)
 	}
 	words, err := s.command(r.question)

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A place is what templates are filled in from.
@@ -68,9 +69,9 @@ func (p place) Others(addresses map[cluster.Node]string) map[cluster.Node]string
 func (f *file) fits(r role, world string) error {
 	switch {
 	case world == sim.World().Name():
-	case cluster.Contained(world) && world != worldrules.Docker && !r.Go.isEmpty():
+	case worlds.Contained(world) && world != worldrules.Docker && !r.Go.isEmpty():
 		return errors.New("go: a Go package cannot run in a pod; use --world sim, process, netns or docker, or replace go with image")
-	case cluster.Contained(world) && r.Go.isEmpty() && r.Image.isEmpty() && f.project == nil:
+	case worlds.Contained(world) && r.Go.isEmpty() && r.Image.isEmpty() && f.project == nil:
 		return errors.New("missing key \"image\", which is required to run nodes in containers; add it, or use --world process")
 	case world != worldrules.Docker && f.project != nil:
 		return errors.New("a target that uses a Compose file requires --world docker or sim")
@@ -89,7 +90,7 @@ func (f *file) program(r role, at cluster.Place, options map[string]string) (pro
 		return f.project.Node(at, options)
 	}
 	from := place{at, filepath.Dir(f.path), options}
-	contained := cluster.Contained(at.World) || at.World == sim.World().Name() && f.simulatesImage(r)
+	contained := worlds.Contained(at.World) || at.World == sim.World().Name() && f.simulatesImage(r)
 	from.onlyMembers()
 	fill := func(t text) string {
 		said, wrong := t.fill(from)

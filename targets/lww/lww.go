@@ -40,7 +40,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 )
@@ -58,7 +58,7 @@ func Target() harness.Target {
 		Ready:      line.Ready,
 		Open:       line.Open,
 	}
-	traits.Of(&target).ClaimsWhatApplies = true
+	caller.TraitsOf(&target).ClaimsWhatApplies = true
 	return target
 }
 

@@ -33,7 +33,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/targets/internal/options"
 	"github.com/rashomon-io/rashomon/targets/internal/sqlclient"
 	"github.com/rashomon-io/rashomon/workloads/sqltxn"
@@ -122,7 +122,7 @@ func Target(options Options) harness.Target {
 		target.Leader = func(context.Context, cluster.Cluster) (cluster.Node, error) { return primary, nil }
 		target.NoFailover = true
 	}
-	traits.Of(&target).ClaimsWhatApplies = true
+	caller.TraitsOf(&target).ClaimsWhatApplies = true
 	return target
 }
 

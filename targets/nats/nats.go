@@ -43,7 +43,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 	"github.com/rashomon-io/rashomon/targets/internal/options"
 	"github.com/rashomon-io/rashomon/targets/internal/published"
@@ -137,7 +137,7 @@ func Target(options Options) harness.Target {
 
 		Maintenance: harness.Maintenance{Transfer: stepDown},
 	}
-	traits.Of(&target).ClaimsWhatApplies = true
+	caller.TraitsOf(&target).ClaimsWhatApplies = true
 	return target
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -80,7 +81,7 @@ func anywhere(ctx context.Context, stage harness.Stage) error {
 
 // crash kills nodes, and starts them after a while.
 func crash(stage harness.Stage, nodes []cluster.Node, while func()) error {
-	stage.Record(history.Event{Type: history.Inject, Family: history.FamilyKill.Name, Nodes: nodes})
+	stage.Record(history.Event{Type: history.Inject, Family: family.Kill.Name, Nodes: nodes})
 	for _, node := range nodes {
 		if err := stage.Cluster.Kill(context.Background(), node); err != nil {
 			return err

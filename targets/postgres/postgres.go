@@ -52,7 +52,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/targets/internal/options"
 	"github.com/rashomon-io/rashomon/targets/internal/sqlclient"
 	"github.com/rashomon-io/rashomon/workloads/sqltxn"
@@ -151,7 +151,7 @@ func Target(options Options) harness.Target {
 		target.Ports = []string{patroniPort, etcdPort, memberPort}
 		target.Elected = promoted
 	}
-	traits.Of(&target).ClaimsWhatApplies = true
+	caller.TraitsOf(&target).ClaimsWhatApplies = true
 	return target
 }
 

@@ -34,7 +34,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/targets/internal/consensus"
 	"github.com/rashomon-io/rashomon/targets/internal/line"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
@@ -129,7 +129,7 @@ func Target(options Options) harness.Target {
 		Elected:       consensus.Elected,
 		Settings:      settings,
 	}
-	traits.Of(&target).ClaimsWhatApplies = true
+	caller.TraitsOf(&target).ClaimsWhatApplies = true
 	return target
 }
 

@@ -123,11 +123,11 @@ sentinel known-replica rashomon 10.0.0.2 720
 func TestClaim(t *testing.T) {
 	for appendFsync, want := range map[string]bool{"": false, "no": true, "everysec": true, "always": true} {
 		target := Target(Options{appendFsync: appendFsync})
-		if got := target.Claim.Admits(string(anomaly.NoRestart)); got != want {
+		if got := slices.Contains(target.Claim.Expect, string(anomaly.NoRestart)); got != want {
 			t.Errorf("appendfsync %q: admits that a server does not restart: %t, want %t", appendFsync, got, want)
 		}
 		forbids := func(line string) bool {
-			return !target.Claim.Admits(string(anomaly.LogPattern)) &&
+			return !slices.Contains(target.Claim.Expect, string(anomaly.LogPattern)) &&
 				slices.ContainsFunc(target.LogPatterns, func(pattern *regexp.Regexp) bool { return pattern.MatchString(line) })
 		}
 		if !forbids("=== REDIS BUG REPORT START: Cut & paste starting from here ===") {

@@ -57,7 +57,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/targets/images"
 	"github.com/rashomon-io/rashomon/targets/internal/node"
 	"github.com/rashomon-io/rashomon/targets/internal/options"
@@ -166,7 +166,7 @@ func Target(options Options) harness.Target {
 
 		ReplicatedLog: harness.ReplicatedLog{Files: []string{logFiles}, Read: readLog, Forgets: true},
 	}
-	traits.Of(&target).ClaimsWhatApplies = true
+	caller.TraitsOf(&target).ClaimsWhatApplies = true
 	return target
 }
 

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/account"
 	"github.com/rashomon-io/rashomon/internal/analysis/calm"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // LosesAtMost returns the smallest bound that the run kept, and a violation if that exceeds the given one.
@@ -48,7 +48,7 @@ func beyondBound(edges Edges, bound, distance time.Duration) string {
 	case distance == history.Never:
 		return " that no fault can have destroyed"
 	}
-	return fmt.Sprintf(" more than %v from the start or end of any fault that can have caused that (it would take a bound of %s to allow this)", bound, sentence.Seconds(distance))
+	return fmt.Sprintf(" more than %v from the start or end of any fault that can have caused that (it would take a bound of %s to allow this)", bound, timespan.InSeconds(distance))
 }
 
 // lostAlthoughSafe returns a violation if an update is lost that every serving replica still showed after a calm period

@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/account"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 const (
@@ -46,7 +46,7 @@ func (r *Report) Unexplained(ctx context.Context) *anomaly.Violation {
 func disturbances(run *history.Run) (spans []sentence.Span) {
 	for _, f := range sentence.FaultsUntil(run.Events, history.Never) {
 		span := sentence.Span{From: max(f.Begin, 0), To: f.End}
-		if family := f.Of(); family.On == history.OnMembers || rowof.Family(family).LosesSyncedData() {
+		if family := f.Of(); family.On == history.OnMembers || marks.RowOf(family).LosesSyncedData() {
 			span.From = 0
 		}
 		if !f.OnlyClients() {

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/account"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -59,7 +59,7 @@ func (r *Report) LastWriterWins(ctx context.Context, tolerance time.Duration) La
 	if u := worst.update; u != nil {
 		clockErrors := clocks.Spread(0, u.Complete)
 		headline := fmt.Sprintf(`an update lost to one that had ended %s before it began, but the tolerance and the clock errors allow only %s (it would take "%s within %v" to allow this)`,
-			sentence.Seconds(worst.needs+clockErrors), sentence.Seconds(tolerance+clockErrors),
+			timespan.InSeconds(worst.needs+clockErrors), timespan.InSeconds(tolerance+clockErrors),
 			history.LastWriterWins, (worst.needs + time.Millisecond - 1).Truncate(time.Millisecond))
 		found.Violation = new(r.violation(anomaly.LostCommit, headline, only(u), worst.read))
 	}

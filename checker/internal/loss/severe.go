@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/internal/analysis/account"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -58,7 +58,7 @@ func (r *Report) Severe(ctx context.Context) string {
 	for i := range slices.Backward(edges) {
 		if held[i] >= minSevere && float64(gone[i]) >= nearlyAll*float64(held[i]) {
 			return fmt.Sprintf("the system lost %s of the %s that it held at %s",
-				plural.Digits(gone[i]), plural.Count(held[i], "update"), sentence.Seconds(edges[i].From))
+				plural.Digits(gone[i]), plural.Count(held[i], "update"), timespan.InSeconds(edges[i].From))
 		}
 	}
 	return ""

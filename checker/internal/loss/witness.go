@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/account"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
@@ -228,5 +229,5 @@ func describeRead(run *history.Run, r *account.Read, elements []int64) string {
 	case len(values) == 1:
 		return fmt.Sprintf("read %s = %d", name, values[0])
 	}
-	return fmt.Sprintf("read %s = %s", name, sentence.Clip(fmt.Sprint(values), sentence.QuoteBytes))
+	return fmt.Sprintf("read %s = %s", name, oneline.Clip(fmt.Sprint(values), oneline.QuoteBytes))
 }

@@ -10,7 +10,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -40,7 +42,7 @@ func (t Teller) timed(preposition string, moment time.Duration) string {
 	if t.Run.History.Untimed {
 		return ""
 	}
-	return preposition + Seconds(moment)
+	return preposition + timespan.InSeconds(moment)
 }
 
 // When is At, of an operation that was acknowledged; but both its times, if it took
@@ -52,7 +54,7 @@ func (t Teller) When(o *history.Operation, moment time.Duration) string {
 	if t.Run.History.Untimed || !changes && o.Complete-o.Invoke <= long {
 		return t.At(moment)
 	}
-	return fmt.Sprintf(" (invoked at %s, returned at %s)", Seconds(o.Invoke), Seconds(o.Complete))
+	return fmt.Sprintf(" (invoked at %s, returned at %s)", timespan.InSeconds(o.Invoke), timespan.InSeconds(o.Complete))
 }
 
 // After is ", 2.000 s after ", and Before is "2.000 s before".
@@ -78,7 +80,7 @@ func gap(d time.Duration) string {
 	case d < 100*time.Millisecond:
 		return fmt.Sprintf("%.3g ms", float64(d)/float64(time.Millisecond))
 	}
-	return Seconds(d)
+	return timespan.InSeconds(d)
 }
 
 // Name is the object's, for people: "k3" or "the register", "queue q", "the set".
@@ -164,7 +166,7 @@ func text(value history.Value) string {
 		return fmt.Sprint(value.At(0))
 	}
 	if whole := value.String(); len(whole) > limit {
-		return Clip(whole, limit) + "…"
+		return oneline.Clip(whole, limit) + "…"
 	}
 	return value.String()
 }
@@ -252,7 +254,7 @@ func (t Teller) Nowhere(o, late *history.Operation) string {
 // definite quotes the error of an operation that failed, if there is one: where the
 // client is wrong about it, the violation is none of the system's.
 func definite(o *history.Operation) string {
-	text := Clip(OneLine(o.Error), QuoteBytes)
+	text := oneline.Clip(OneLine(o.Error), oneline.QuoteBytes)
 	if text == "" {
 		return ""
 	}

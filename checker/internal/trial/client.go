@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 const (
@@ -83,7 +83,7 @@ func CheckClient(run *history.Run) ClientMistake {
 const onPurpose = " If it routes on purpose, report the node with harness.ServedBy or served_by."
 
 // downtimes has the periods in which each node was certainly unable to answer, in order.
-type downtimes map[string][]history.Interval
+type downtimes map[string][]runfiles.Interval
 
 func downtimesOf(run *history.Run) downtimes {
 	down, since := downtimes{}, map[string]time.Duration{}
@@ -93,7 +93,7 @@ func downtimesOf(run *history.Run) downtimes {
 			continue
 		}
 		whole := e.Processes == "" && e.Shape != marks.StalledGoroutine
-		stops := whole && rowof.Family(e.Of()).Halts
+		stops := whole && marks.RowOf(e.Of()).Halts
 		for _, node := range e.Nodes {
 			from, wasDown := since[node]
 			delete(since, node) // Any other action may have started the node at an unknown time.
@@ -101,7 +101,7 @@ func downtimesOf(run *history.Run) downtimes {
 			case stops && e.Type == history.Inject:
 				since[node] = e.Time
 			case stops && e.Type == history.Heal && wasDown:
-				down.add(node, history.Interval{From: from, To: e.Time - e.Took}, run.Manifest.Virtual)
+				down.add(node, runfiles.Interval{From: from, To: e.Time - e.Took}, run.Manifest.Virtual)
 			}
 		}
 	}
@@ -109,7 +109,7 @@ func downtimesOf(run *history.Run) downtimes {
 }
 
 // add records a period. In real time it leaves out both ends, because events are recorded with some delay.
-func (d downtimes) add(node string, period history.Interval, virtual bool) {
+func (d downtimes) add(node string, period runfiles.Interval, virtual bool) {
 	if !virtual {
 		period.To -= signalDelay + (period.To-period.From)/10
 		period.From += signalDelay
@@ -122,6 +122,6 @@ func (d downtimes) add(node string, period history.Interval, virtual bool) {
 // covers reports whether the node was down during the whole operation.
 func (d downtimes) covers(node string, o *history.Operation) bool {
 	periods := d[node]
-	begun, _ := slices.BinarySearchFunc(periods, o.Invoke, func(p history.Interval, at time.Duration) int { return cmp.Compare(p.From, at) })
+	begun, _ := slices.BinarySearchFunc(periods, o.Invoke, func(p runfiles.Interval, at time.Duration) int { return cmp.Compare(p.From, at) })
 	return begun > 0 && o.Complete < periods[begun-1].To
 }

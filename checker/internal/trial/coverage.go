@@ -12,7 +12,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
@@ -137,7 +136,7 @@ func (f *familyCoverage) conclude() {
 	for counter, n := range f.effects {
 		f.Counts[string(counter)] = n
 	}
-	switch row := rowof.Family(f.injects[0].Of()); {
+	switch row := marks.RowOf(f.injects[0].Of()); {
 	case row.On == family.OnLinks:
 		f.coverLinks(row)
 	case row.On == family.OnClocks:

@@ -10,9 +10,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // crashes are the nodes that ended by themselves, one violation for each node and signature; those that did not
@@ -33,7 +34,7 @@ func crashes(run *history.Run, ended exits) []anomaly.Violation {
 func neverBack(run *history.Run, crash history.Event) bool {
 	node, lost := crash.Nodes[0], history.Never
 	for _, e := range run.Events {
-		if e.Type == history.Inject && rowof.Family(e.Of()).LosesUnsyncedData && e.Time <= crash.Time && slices.Contains(e.Nodes, node) {
+		if e.Type == history.Inject && marks.RowOf(e.Of()).LosesUnsyncedData && e.Time <= crash.Time && slices.Contains(e.Nodes, node) {
 			lost = e.Time
 		}
 	}
@@ -52,7 +53,7 @@ func (x exits) violations(run *history.Run, name anomaly.Name, crashes []history
 		if len(own) > 1 {
 			often = fmt.Sprintf(" %d times, first", len(own))
 		}
-		text := fmt.Sprintf("%s crashed%s at %s", node, often, sentence.Seconds(e.Time))
+		text := fmt.Sprintf("%s crashed%s at %s", node, often, timespan.InSeconds(e.Time))
 		if e.Detail != "" {
 			text += " with " + e.Detail
 		}
@@ -73,14 +74,14 @@ func (x exits) violations(run *history.Run, name anomaly.Name, crashes []history
 func sinceRestart(run *history.Run, crash history.Event) string {
 	node := crash.Nodes[0]
 	for _, f := range sentence.FaultsUntil(run.Events, crash.Time) { // the last to end comes first
-		restarted := f.Heal != nil && rowof.Family(f.Of()).Restarts() && slices.Contains(f.Nodes, node)
+		restarted := f.Heal != nil && marks.RowOf(f.Of()).Restarts() && slices.Contains(f.Nodes, node)
 		if !restarted {
 			continue
 		}
 		if answer, _ := service.AnswersOf(run).First(f.End, node); answer.To <= crash.Time {
 			return ""
 		}
-		return fmt.Sprintf(", %s after the restart that followed its %s", sentence.Seconds(crash.Time-f.End), f.Noun())
+		return fmt.Sprintf(", %s after the restart that followed its %s", timespan.InSeconds(crash.Time-f.End), f.Noun())
 	}
 	return ""
 }
@@ -98,7 +99,7 @@ func quoteLog(lines string) string {
 }
 
 // stays: what the fault did to its nodes' files is not undone.
-func stays(f incident.Incident) bool { return rowof.Family(f.Of()).Damages() }
+func stays(f incident.Incident) bool { return marks.RowOf(f.Of()).Damages() }
 
 // forbiddenLines are the lines in logs that match the target's patterns.
 func forbiddenLines(run *history.Run) []anomaly.Violation {

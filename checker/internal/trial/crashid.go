@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 // alike groups crashes by their node, and then by their signature.
@@ -41,7 +41,7 @@ func crashID(run *history.Run, crash history.Event) identity.ID {
 			continue
 		}
 		id.Needs = []identity.Kind{identity.Restart}
-		if rowof.Family(e.Of()).Recreates {
+		if marks.RowOf(e.Of()).Recreates {
 			id.Needs = []identity.Kind{identity.KindOf(e.Family)}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
 
@@ -62,7 +63,7 @@ func EveryNodeAnswers(run *history.Run) (violations []anomaly.Violation, answers
 		faults := sentence.Faults(run, span, s.Last.Node)
 		violations = append(violations, anomaly.Violation{Anomaly: anomaly.NoProgress, Time: span.To, Circumstances: faults, Sentence: fmt.Sprintf(
 			"Every running node must answer, but %s answered none of %d %s from %s to %s%s; example error: %s.",
-			s.Last.Node, s.Requests, s.Class, sentence.Seconds(span.From), sentence.Seconds(span.To), faults, sentence.OneLine(s.Last.Error))})
+			s.Last.Node, s.Requests, s.Class, timespan.InSeconds(span.From), timespan.InSeconds(span.To), faults, sentence.OneLine(s.Last.Error))})
 	}
 	return violations, answers
 }

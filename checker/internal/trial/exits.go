@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
@@ -122,14 +123,14 @@ func (x exits) loops(run *history.Run) []anomaly.Violation {
 	e := x.looping[0]
 	return []anomaly.Violation{{Anomaly: anomaly.NoRecovery, Time: e.Time, Node: e.Nodes[0], Sentence: fmt.Sprintf(
 		"%s did not recover: at %s, the services that it depends on had been back for over %v, but it still exited after each restart, with %s; its log ends with: %s.%s",
-		e.Nodes[0], sentence.Seconds(e.Time), recoveryTimeout(run), e.Detail, sentence.OneLine(stacks.Brief(e.Reason)), raiseRecovery)}}
+		e.Nodes[0], timespan.InSeconds(e.Time), recoveryTimeout(run), e.Detail, sentence.OneLine(stacks.Brief(e.Reason)), raiseRecovery)}}
 }
 
 // gaps returns a sentence if a dependency has exited for no reason.
 func (x exits) gaps() []string {
 	return xslices.Map(x.untested[:min(len(x.untested), 1)], func(e history.Event) string {
 		return fmt.Sprintf("The dependency %s exited by itself at %s (%s)%s, which says nothing about the system under test.",
-			e.Nodes[0], sentence.Seconds(e.Time), e.Detail, incident.StaysDown(e))
+			e.Nodes[0], timespan.InSeconds(e.Time), e.Detail, incident.StaysDown(e))
 	})
 }
 

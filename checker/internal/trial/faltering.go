@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -66,7 +67,7 @@ func isOfOneKind(share service.Lapse, lapses []service.Lapse) bool {
 // describeShare returns a clause about a node, for which subject stands.
 func describeShare(s service.Share, subject string) string {
 	return fmt.Sprintf("%s served nearly all %ss before the faults, but %d of %d (%.0f %%) failed from %s to %s; example error: %s",
-		subject, s.Group, s.Failures, s.Requests, 100*s.Failed(), sentence.Seconds(s.From), sentence.Seconds(s.To), sentence.OneLine(s.Error))
+		subject, s.Group, s.Failures, s.Requests, 100*s.Failed(), timespan.InSeconds(s.From), timespan.InSeconds(s.To), sentence.OneLine(s.Error))
 }
 
 // longFaltering returns a node that failed many requests for longer than the limit at the end of a window.

@@ -6,12 +6,12 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -23,9 +23,9 @@ func forcedStops(run *history.Run) []incident.Incident {
 
 func describeForcedStop(f incident.Incident) string {
 	if isUnsignaled(f) {
-		return fmt.Sprintf("The stop signal did not reach the server of the dependency %s, which was killed at %s", cmp.Or(f.Role, plural.And(f.Nodes)), sentence.Seconds(f.Time))
+		return fmt.Sprintf("The stop signal did not reach the server of the dependency %s, which was killed at %s", cmp.Or(f.Role, plural.And(f.Nodes)), timespan.InSeconds(f.Time))
 	}
-	return fmt.Sprintf("The dependency %s did not stop within its grace period, and was killed at %s", cmp.Or(f.Role, plural.And(f.Nodes)), sentence.Seconds(f.Time))
+	return fmt.Sprintf("The dependency %s did not stop within its grace period, and was killed at %s", cmp.Or(f.Role, plural.And(f.Nodes)), timespan.InSeconds(f.Time))
 }
 
 const stopAdvice = " Give its role the stop-signal that ends it, such as SIGINT for PostgreSQL, or a longer stop-grace-period (in Go, StopSignal and StopGracePeriod)."

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
@@ -17,7 +18,7 @@ import (
 func NoLeader(end history.Event) anomaly.Violation {
 	return anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: end.Time, Sentence: fmt.Sprintf(
 		"After all faults were healed, no node said that it led %s for %s. If the system needs longer, raise --recovery-timeout.",
-		sentence.OneLine(end.Detail), sentence.Seconds(end.Took))}
+		sentence.OneLine(end.Detail), timespan.InSeconds(end.Took))}
 }
 
 // unled checks that a system without clients has a leader again, unless a guarantee does that. Nothing else shows that it works.
@@ -39,6 +40,6 @@ func rivals(run *history.Run) []string {
 	}
 	return xslices.Map(eventsOf(run, leadership.RivalsEvent), func(e history.Event) string {
 		return fmt.Sprintf(`%s both said that they led at %s, as a deposed leader may. The claim "one leader within 5s" limits that.`,
-			strings.Join(e.Nodes, " and "), sentence.Seconds(e.Time))
+			strings.Join(e.Nodes, " and "), timespan.InSeconds(e.Time))
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -22,7 +23,7 @@ func LeftOut(run *history.Run, s statistics.Statistics, firstLoss time.Duration)
 // worldLimits quotes the errors that concern neither a fault nor a node, but what the world could not provide.
 func worldLimits(run *history.Run) counts.NotTested {
 	return xslices.FilterMap(eventsOf(run, history.Trouble), func(e history.Event) (counts.Untested, bool) {
-		return counts.Untested{Text: sentence.Clip(sentence.OneLine(e.Reason), maxLimitBytes)}, e.Family == "" && len(e.Nodes) == 0 && e.Reason != ""
+		return counts.Untested{Text: oneline.Clip(sentence.OneLine(e.Reason), maxLimitBytes)}, e.Family == "" && len(e.Nodes) == 0 && e.Reason != ""
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -100,7 +101,7 @@ func noProgress(run *history.Run) []anomaly.Violation {
 	}
 	what := strings.Join(groups, " or ")
 	text := fmt.Sprintf("A healthy quorum made no progress: from %s on, %s ran and reached each other and their clients, but they acknowledged no %s for %s; %s",
-		sentence.Seconds(healed), plural.And(check.Nodes), what, sentence.Seconds(check.Time-since), faultsLeft(run, check))
+		timespan.InSeconds(healed), plural.And(check.Nodes), what, timespan.InSeconds(check.Time-since), faultsLeft(run, check))
 	if check.Elections >= stormElections {
 		text += fmt.Sprintf("; there was an election storm, with at least %d elections", check.Elections)
 	}
@@ -137,7 +138,7 @@ func livenessNotes(run *history.Run) []string {
 		return []string{fmt.Sprintf("The liveness check was inconclusive: %s by %s, but they got too few requests that they had to grant.", check.Detail, plural.And(check.Nodes))}
 	case check.Elections >= stormElections:
 		return []string{fmt.Sprintf("Election storm: there were at least %d elections in %s while the quorum of %s was healthy; %s.",
-			check.Elections, sentence.Seconds(check.Took), plural.And(check.Nodes), faultsLeft(run, check))}
+			check.Elections, timespan.InSeconds(check.Took), plural.And(check.Nodes), faultsLeft(run, check))}
 	}
 	return nil
 }

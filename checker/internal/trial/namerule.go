@@ -5,7 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 const (
@@ -20,7 +20,7 @@ func NameRule(run *history.Run, at time.Duration) string {
 	var sentence string
 	unmeasured := map[int]bool{} // the power losses so far by number, and whether they have the mode posix
 	for _, e := range run.Events {
-		if e.Type == history.Inject && rowof.Family(e.Of()).LosesUnsyncedData && e.Time <= at {
+		if e.Type == history.Inject && marks.RowOf(e.Of()).LosesUnsyncedData && e.Time <= at {
 			unmeasured[e.Fault] = e.Mode == string(cluster.POSIX)
 		}
 		isEarlierRestart := e.Type == history.Restart && e.Time-e.Took <= at

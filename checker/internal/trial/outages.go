@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
@@ -45,12 +46,12 @@ func (r *recovery) checkOutages() {
 		}
 		if what, outage, found := firstLongOutage(run, record, w.Span, limit); found {
 			add(outage.Key, outage.To, fmt.Sprintf("The system did not recover within %v: from %s on, no fault was active and all nodes were running, but %s for %s%s",
-				limit, sentence.Seconds(outage.From), what, sentence.Seconds(outage.Length()), exampleError(run, outage)))
+				limit, timespan.InSeconds(outage.From), what, timespan.InSeconds(outage.Length()), exampleError(run, outage)))
 			return
 		}
 		for _, part := range checkedParts(run, w.Span, limit) {
 			if lapse, found := longLapse(run, part, limit); found {
-				when := fmt.Sprintf(" in the %v before %s, while all nodes were running and all links were up", limit, sentence.Seconds(part.To))
+				when := fmt.Sprintf(" in the %v before %s, while all nodes were running and all links were up", limit, timespan.InSeconds(part.To))
 				add("", min(lapse.Last.From, part.To-1), describeKind(lapse, when))
 				return
 			}
@@ -69,7 +70,7 @@ func (r *recovery) checkOutages() {
 			continue
 		}
 		outage := service.Outage{Span: k.Within(service.Span{From: r.since, To: wait.Time}), Class: k.Class, Key: k.Key}
-		text := fmt.Sprintf("A key did not recover: %s for %s after the faults, although other keys were served%s", outage, sentence.Seconds(outage.Length()), exampleError(run, outage))
+		text := fmt.Sprintf("A key did not recover: %s for %s after the faults, although other keys were served%s", outage, timespan.InSeconds(outage.Length()), exampleError(run, outage))
 		if r.excused("") || slices.ContainsFunc(run.Nodes(), r.excused) {
 			r.gaps = append(r.gaps, text+".")
 		} else {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -101,7 +101,7 @@ func rivalsIn(reigns []*reign) (first, second history.Sample, found bool) {
 
 func bothLed(first, second history.Sample) string {
 	return fmt.Sprintf("%s (at %s) and %s (at %s) both reported that they led term %d",
-		first.Node, sentence.Seconds(first.Time), second.Node, sentence.Seconds(second.Time), first.Term)
+		first.Node, timespan.InSeconds(first.Time), second.Node, timespan.InSeconds(second.Time), first.Term)
 }
 
 // restartedAtEnd reports whether the restart of all nodes had begun by a time.

@@ -10,7 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -99,7 +100,7 @@ func (c *probeCheck) checkHashes() (compared int) {
 		if pair := [2]string{min(earlier.Node, s.Node), max(earlier.Node, s.Node)}; earlier.Hash != s.Hash && !differing[pair] {
 			differing[pair] = true
 			c.report(anomaly.StateDivergence, s.Time, "At applied index %d, %s reported the state hash %q at %s, but %s reported %q at %s.",
-				s.Applied, earlier.Node, earlier.Hash, sentence.Seconds(earlier.Time), s.Node, s.Hash, sentence.Seconds(s.Time))
+				s.Applied, earlier.Node, earlier.Hash, timespan.InSeconds(earlier.Time), s.Node, s.Hash, timespan.InSeconds(s.Time))
 		}
 	}
 	return compared
@@ -132,7 +133,7 @@ func (c *probeCheck) checkTerms() {
 			advice = " If the probe only left the term out, have it set NodeState.HasTerm whenever it has one."
 		}
 		c.report(anomaly.TermWentBack, s.Time, "%s reported term %d at %s, but term %d %s, at %s.%s",
-			s.Node, before.Term, sentence.Seconds(before.Time), s.Term, when, sentence.Seconds(s.Time), advice)
+			s.Node, before.Term, timespan.InSeconds(before.Time), s.Term, when, timespan.InSeconds(s.Time), advice)
 	}
 }
 
@@ -172,7 +173,7 @@ func (c *probeCheck) checkCatchUp() string {
 			c.Gaps = append(c.Gaps, fmt.Sprintf("The trial ended before %s had caught up: %s.", lag.Node, describeLag(lag, outcome.FromLog)))
 		default:
 			c.report(anomaly.NoCatchUp, outcome.Time, "%s did not catch up after all faults were healed: %s, and it made no progress for %s. If the system needs longer, raise --recovery-timeout.",
-				lag.Node, describeLag(lag, outcome.FromLog), sentence.Seconds(lag.Stalled))
+				lag.Node, describeLag(lag, outcome.FromLog), timespan.InSeconds(lag.Stalled))
 		}
 	}
 	return fmt.Sprintf("members not caught up: %d", len(outcome.Behind)+len(outcome.Down))
@@ -202,7 +203,7 @@ func (c *probeCheck) checkMemberViews() {
 		lists[i] = list + " according to " + strings.Join(nodes[list], " ")
 	}
 	c.report(anomaly.MembersDiffer, outcome.Time, "After all faults were healed and the replicas had caught up, they disagreed about the members for %s: %s. If the system needs longer, raise --recovery-timeout.",
-		sentence.Seconds(outcome.Waited), strings.Join(lists, ", but "))
+		timespan.InSeconds(outcome.Waited), strings.Join(lists, ", but "))
 }
 
 func describeLag(lag history.Lag, fromLog bool) string {
@@ -225,6 +226,6 @@ func damagedBy(run *history.Run, node string, at time.Duration) bool {
 // wipedBetween reports whether the node was down for a wipe at some time in the period.
 func wipedBetween(run *history.Run, node string, from, to time.Duration) bool {
 	return slices.ContainsFunc(sentence.FaultsUntil(run.Events, to), func(f incident.Incident) bool {
-		return rowof.Family(f.Of()).Empties && slices.Contains(f.Nodes, node) && f.End > from
+		return marks.RowOf(f.Of()).Empties && slices.Contains(f.Nodes, node) && f.End > from
 	})
 }

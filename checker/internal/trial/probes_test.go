@@ -4,14 +4,15 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 func runWithProbes(probes history.Probes, events ...history.Event) *history.Run {
 	return &history.Run{Manifest: history.Manifest{Nodes: []string{"n1", "n2", "n3"}}, Events: events, Probes: &probes}
 }
 
-func faultOn(node string, family history.Family) history.Event {
-	return history.Event{Time: 2, Type: history.Inject, Fault: 1, Family: family.Name, Nodes: []string{node}}
+func faultOn(node string, row *family.Row) history.Event {
+	return history.Event{Time: 2, Type: history.Inject, Fault: 1, Family: row.Name, Nodes: []string{node}}
 }
 
 func TestTermOverRestart(t *testing.T) {
@@ -24,13 +25,13 @@ func TestTermOverRestart(t *testing.T) {
 		fault   history.Event
 		want    int
 	}{
-		"killed":                   {true, faultOn("n1", history.FamilyKill), 1},
-		"power loss":               {true, faultOn("n1", history.FamilyPowerLoss), 1},
-		"not durable":              {false, faultOn("n1", history.FamilyKill), 0},
-		"wiped":                    {true, faultOn("n1", history.FamilyWipe), 0},
-		"new address":              {true, faultOn("n1", history.FamilyNewIP), 1},
-		"rolled back":              {true, faultOn("n1", history.FamilyRollback), 0},
-		"another node rolled back": {true, faultOn("n2", history.FamilyRollback), 1},
+		"killed":                   {true, faultOn("n1", family.Kill), 1},
+		"power loss":               {true, faultOn("n1", family.PowerLoss), 1},
+		"not durable":              {false, faultOn("n1", family.Kill), 0},
+		"wiped":                    {true, faultOn("n1", family.Wipe), 0},
+		"new address":              {true, faultOn("n1", family.NewIP), 1},
+		"rolled back":              {true, faultOn("n1", family.Rollback), 0},
+		"another node rolled back": {true, faultOn("n2", family.Rollback), 1},
 	} {
 		found := CheckProbes(runWithProbes(history.Probes{Probed: true, DurableTerm: test.durable, Samples: samples}, test.fault))
 		if len(found.Violations) != test.want {
@@ -45,9 +46,9 @@ func TestCatchUpExemptions(t *testing.T) {
 		event history.Event
 		want  int
 	}{
-		"killed earlier":     {nil, faultOn("n1", history.FamilyKill), 1},
-		"minority down":      {[]string{"n2"}, faultOn("n2", history.FamilyBitFlip), 1},
-		"damaged":            {nil, faultOn("n1", history.FamilyBitFlip), 0},
+		"killed earlier":     {nil, faultOn("n1", family.Kill), 1},
+		"minority down":      {[]string{"n2"}, faultOn("n2", family.BitFlip), 1},
+		"damaged":            {nil, faultOn("n1", family.BitFlip), 0},
 		"majority down":      {[]string{"n2", "n3"}, history.Event{}, 0},
 		"cluster not served": {nil, history.Event{Type: history.Unserved, Detail: "no update was acknowledged"}, 0},
 	} {

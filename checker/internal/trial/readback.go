@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // readBack returns the violations that the harness found when it restarted the cluster, and when it
@@ -22,7 +23,7 @@ func readBack(run *history.Run) (all []anomaly.Violation) {
 		case e.Type == history.Restart:
 			all = append(all, anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: e.Time, Sentence: fmt.Sprintf(
 				"The cluster did not recover when all nodes%s %s and restarted at %s, after the final reads: %s later, %s. If the system needs longer, raise --recovery-timeout.",
-				exceptSpared(run), howEnded(e, "were killed"), sentence.Seconds(e.Time-e.Took), sentence.Seconds(e.Took), sentence.OneLine(e.Detail))})
+				exceptSpared(run), howEnded(e, "were killed"), timespan.InSeconds(e.Time-e.Took), timespan.InSeconds(e.Took), sentence.OneLine(e.Detail))})
 		default:
 			all = append(all, anomaly.Violation{Anomaly: anomaly.LostCommit, Time: e.Time, Sentence: "Data that was stored while the cluster was aged is gone: " + sentence.OneLine(e.Detail) + "."})
 		}
@@ -70,7 +71,7 @@ func FinalNote(run *history.Run, v anomaly.Violation, advice func(v anomaly.Viol
 		switch {
 		case v.At() < max(final, e.Time) || v.Anomaly == anomaly.NoRecovery:
 		case e.Type == history.Restart && e.Reason == "" && v.Anomaly != anomaly.LogPattern && v.Anomaly != anomaly.AssertionFailed:
-			note += fmt.Sprintf(" All nodes%s had %s and restarted at %s, to check what they had stored.", exceptSpared(run), howEnded(e, "been killed"), sentence.Seconds(e.Time-e.Took))
+			note += fmt.Sprintf(" All nodes%s had %s and restarted at %s, to check what they had stored.", exceptSpared(run), howEnded(e, "been killed"), timespan.InSeconds(e.Time-e.Took))
 			if v.Anomaly == anomaly.LostCommit && run.Manifest.LeaderOnly {
 				note += " If the update is still in their logs, the new leader serves reads before it has committed those."
 			}

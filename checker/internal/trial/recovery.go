@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
@@ -97,7 +98,7 @@ func (r *recovery) excused(node string) bool {
 func (r *recovery) excuse() string {
 	wait := service.Span{From: r.wait.Time - r.wait.Took, To: r.wait.Time}
 	if stalled := stalledDuring(r.run, wait); r.wait.Reason == "" && stalled > 0 {
-		return "while the harness itself stalled for " + sentence.Seconds(stalled)
+		return "while the harness itself stalled for " + timespan.InSeconds(stalled)
 	}
 	return sentence.OneLine(r.wait.Reason)
 }
@@ -137,9 +138,9 @@ func (r *recovery) violate(format string, args ...any) {
 
 func (r *recovery) when() string {
 	if faultless(r.run) {
-		return fmt.Sprintf(" for %s starting at %s", sentence.Seconds(r.wait.Took), sentence.Seconds(r.since))
+		return fmt.Sprintf(" for %s starting at %s", timespan.InSeconds(r.wait.Took), timespan.InSeconds(r.since))
 	}
-	return fmt.Sprintf(" in the %s after the faults were healed", sentence.Seconds(r.wait.Took))
+	return fmt.Sprintf(" in the %s after the faults were healed", timespan.InSeconds(r.wait.Took))
 }
 
 func (r *recovery) why() string {
@@ -168,7 +169,7 @@ func (r *recovery) checkCluster(lapses []service.Lapse) {
 	if len(r.wait.Nodes) > 0 {
 		what += fmt.Sprintf("; %s served no requests", plural.And(r.wait.Nodes))
 	}
-	since, took := sentence.Seconds(r.since), sentence.Seconds(r.wait.Took)
+	since, took := timespan.InSeconds(r.since), timespan.InSeconds(r.wait.Took)
 	if r.total && faultless(r.run) {
 		r.violate("The cluster stopped serving requests: no fault was injected, all nodes were running and all links were up, but for %s starting at %s %s", took, since, what)
 	} else if r.total {
@@ -190,7 +191,7 @@ func (r *recovery) usesLocks() bool {
 // promptly may do so by design, as may any node of a system in which only one served before the faults.
 func (r *recovery) checkNode(node string, s service.Status) (decided bool) {
 	if !r.waited() && s.Failures >= minUnanswered && !r.run.Manifest.LeaderOnly { // The load had ended, and the final reads failed.
-		r.gaps = append(r.gaps, fmt.Sprintf("%s served no requests after %s (%d attempted).", node, sentence.Seconds(r.since), s.Failures))
+		r.gaps = append(r.gaps, fmt.Sprintf("%s served no requests after %s (%d attempted).", node, timespan.InSeconds(r.since), s.Failures))
 	}
 	if !r.awaited(node) {
 		return true
@@ -204,7 +205,7 @@ func (r *recovery) checkNode(node string, s service.Status) (decided bool) {
 		return false
 	}
 	r.violate("%s did not recover: it had served before, and from %s on no fault was active and all nodes were running, but in the next %s it answered none of %d requests; example error: %s",
-		node, sentence.Seconds(r.since), sentence.Seconds(r.wait.Took), s.Failures, sentence.OneLine(s.Last.Error))
+		node, timespan.InSeconds(r.since), timespan.InSeconds(r.wait.Took), s.Failures, sentence.OneLine(s.Last.Error))
 	return true
 }
 
@@ -214,7 +215,7 @@ func (r *recovery) checkGroup(l service.Lapse) {
 		return
 	}
 	text := fmt.Sprintf("answered none of %d %ss after %s, although it served other requests; example error: %s",
-		l.Failures, l.Group, sentence.Seconds(r.since), sentence.OneLine(l.Last.Error))
+		l.Failures, l.Group, timespan.InSeconds(r.since), sentence.OneLine(l.Last.Error))
 	mayBeRole := l.Last.Reply == opclass.Refused && !l.NeverDemoted
 	if !r.awaited(l.Node) || !l.ServedBefore || mayBeRole || r.excused(l.Node) {
 		r.gaps = append(r.gaps, fmt.Sprintf("%s %s.", l.Node, text))

@@ -7,15 +7,14 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
@@ -50,7 +49,7 @@ func CheckSharedTerms(run *history.Run) (found ProbeFindings) {
 func describeSharedTerm(e history.Event) (text, advice string) {
 	winners := plural.And(xslices.Distinct(e.Nodes))
 	if e.Mode == leadership.Answered {
-		return fmt.Sprintf("%s both answered that they led %s, at %s.", winners, e.Detail, sentence.Seconds(e.Time)),
+		return fmt.Sprintf("%s both answered that they led %s, at %s.", winners, e.Detail, timespan.InSeconds(e.Time)),
 			" If they lead different shards, name those in the answers."
 	}
 	return fmt.Sprintf("%s each logged that they were elected leader for %s.", winners, e.Detail),
@@ -108,7 +107,7 @@ func restartedBefore(run *history.Run, node string, at time.Duration) bool {
 	roles := topology.Of(run.Manifest)
 	inGroup := func(victim string) bool { return roles.Together(node, victim) }
 	return slices.ContainsFunc(incident.Until(run.Events, at), func(f incident.Incident) bool {
-		restarts := f.Type == history.Crash || rowof.Family(f.Of()).Restarts()
+		restarts := f.Type == history.Crash || marks.RowOf(f.Of()).Restarts()
 		return restarts && slices.ContainsFunc(f.Nodes, inGroup)
 	})
 }
@@ -120,7 +119,7 @@ func lostSyncedData(run *history.Run, node string) bool {
 	inGroup := func(victim string) bool { return roles.Together(node, victim) }
 	return slices.ContainsFunc(run.Events, func(e history.Event) bool {
 		tried := e.Type == history.Inject || e.Type == history.Trouble // A fault that failed may have begun.
-		return tried && rowof.Family(e.Of()).LosesSyncedData() && slices.ContainsFunc(e.Nodes, inGroup)
+		return tried && marks.RowOf(e.Of()).LosesSyncedData() && slices.ContainsFunc(e.Nodes, inGroup)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 func TestSharedTerms(t *testing.T) {
@@ -19,11 +20,11 @@ func TestSharedTerms(t *testing.T) {
 		warning string // empty if there is a violation instead
 	}{
 		"no fault":                  {},
-		"power loss":                {event: faultOn("n3", history.FamilyPowerLoss)},
-		"voter wiped":               {event: faultOn("n3", history.FamilyWipe), warning: "forgotten its vote"},
-		"voter rolled back":         {event: faultOn("n3", history.FamilyRollback), warning: "forgotten its vote"},
-		"winner damaged":            {event: faultOn("n1", history.FamilyTruncate), warning: "forgotten its vote"},
-		"another group wiped":       {event: faultOn("n3", history.FamilyWipe), roles: map[string]string{"n1": "a", "n2": "a", "n3": "cache"}},
+		"power loss":                {event: faultOn("n3", family.PowerLoss)},
+		"voter wiped":               {event: faultOn("n3", family.Wipe), warning: "forgotten its vote"},
+		"voter rolled back":         {event: faultOn("n3", family.Rollback), warning: "forgotten its vote"},
+		"winner damaged":            {event: faultOn("n1", family.Truncate), warning: "forgotten its vote"},
+		"another group wiped":       {event: faultOn("n3", family.Wipe), roles: map[string]string{"n1": "a", "n2": "a", "n3": "cache"}},
 		"two serving roles":         {roles: map[string]string{"n1": "a", "n2": "b", "n3": "b"}, warning: "separate elections"},
 		"another member replaced":   {event: members("n1", "n2", "n4")},
 		"winner replaced":           {event: members("n1", "n3", "n4"), warning: "joined or left"},

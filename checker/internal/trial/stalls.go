@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // stalls warns if the harness itself stood still, because that can look like a fault of the system.
@@ -16,7 +17,7 @@ func stalls(run *history.Run) []string {
 		return nil
 	}
 	longest := slices.MaxFunc(all, func(a, b history.Event) int { return cmp.Compare(a.Took, b.Took) })
-	text := fmt.Sprintf("The harness itself stalled for %s, until %s", sentence.Seconds(longest.Took), sentence.Seconds(longest.Time))
+	text := fmt.Sprintf("The harness itself stalled for %s, until %s", timespan.InSeconds(longest.Took), timespan.InSeconds(longest.Time))
 	if len(all) > 1 {
 		text += fmt.Sprintf(", and had %s", sentence.Several(len(all)-1, "shorter stall"))
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/calm"
 	"github.com/rashomon-io/rashomon/internal/analysis/failover"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
@@ -23,10 +24,10 @@ func noFailover(run *history.Run) (violations []anomaly.Violation, gaps []string
 	timeout := max(failover.Timeout(run.Manifest), claim.Bound(guarantee.LongFault))
 	for _, s := range failover.Missing(run, tolerated, timeout) {
 		if stalled := calm.Stalled(run, s.Span); stalled > 0 {
-			gaps = []string{fmt.Sprintf("It is unknown whether the system fails over: %s, but the harness itself stalled for %s of that.", s, sentence.Seconds(stalled))}
+			gaps = []string{fmt.Sprintf("It is unknown whether the system fails over: %s, but the harness itself stalled for %s of that.", s, timespan.InSeconds(stalled))}
 			continue
 		}
-		text := fmt.Sprintf("No node took over: from %s on, %s", sentence.Seconds(s.From), s)
+		text := fmt.Sprintf("No node took over: from %s on, %s", timespan.InSeconds(s.From), s)
 		if s.Error != "" {
 			text += "; example error: " + sentence.OneLine(s.Error)
 		}

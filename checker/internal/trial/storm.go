@@ -7,6 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // messageStorms returns a violation for the message storm that ended the trial, if one did.
@@ -16,7 +17,7 @@ func messageStorms(run *history.Run) (all []anomaly.Violation) {
 			all = append(all, anomaly.Violation{
 				Anomaly: anomaly.MessageStorm, Time: e.Time,
 				Sentence: fmt.Sprintf("%s were in a message storm at %s, which ended the trial: %s. Look for messages that trigger each other without end.",
-					plural.And(e.Nodes), sentence.Seconds(e.Time), sentence.OneLine(e.Detail)),
+					plural.And(e.Nodes), timespan.InSeconds(e.Time), sentence.OneLine(e.Detail)),
 			})
 		}
 	}

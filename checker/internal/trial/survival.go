@@ -9,8 +9,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
@@ -43,7 +43,7 @@ func crashesOf(run *history.Run) (crashes []crash) {
 	}
 	tested := topology.Of(run.Manifest).Tested(run.Nodes())
 	for _, f := range incident.Until(run.Events, history.Never) {
-		row := rowof.Family(f.Of())
+		row := marks.RowOf(f.Of())
 		if f.Type != history.Inject || !row.Crashes() {
 			continue
 		}

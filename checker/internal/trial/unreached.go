@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // Unreached checks the families that could not reach the system. It returns why the first such
@@ -85,7 +85,7 @@ func clockAdvice(m history.Manifest) string {
 
 func peerAdvice(m history.Manifest) string {
 	switch {
-	case cluster.Contained(m.World), m.World == "netns":
+	case worlds.Contained(m.World), m.World == "netns":
 		return "Make the nodes communicate with each other directly over IPv4, or remove network faults from " + faultsSetting(m) + "."
 	case driverrun.IsScenario(m) && m.Virtual:
 		return "Make the nodes send their messages over connections to the addresses in Node.Peers, or remove network faults from the scenario."
@@ -116,15 +116,15 @@ func clientAdvice(m history.Manifest) string {
 func diskAdvice(m history.Manifest) string {
 	const inMemory = "; for an in-memory system, use kill."
 	switch {
-	case m.OfSystem && cluster.Contained(m.World):
+	case m.OfSystem && worlds.Contained(m.World):
 		return "Store data in Node.Data, or mount a volume at the data directory" + inMemory
 	case m.OfSystem:
 		return "Store data in files under Node.Data" + inMemory
 	case m.Virtual && m.File == "":
 		return "Store data in Place.Data (in Program.Run, through Env.Disk instead of package os)" + inMemory
-	case cluster.Contained(m.World) && m.File != "":
+	case worlds.Contained(m.World) && m.File != "":
 		return "Name the data directory in the target file, as in data: [/var/lib/mysql], or store data in {{.Data}}" + inMemory
-	case cluster.Contained(m.World):
+	case worlds.Contained(m.World):
 		return "Name the data directory in Program.DataDirs, or store data in Place.Data" + inMemory
 	case m.File != "":
 		return "Make the program store its data in {{.Data}}" + inMemory

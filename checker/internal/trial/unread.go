@@ -5,6 +5,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/analysis/cue"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 )
 
 // unreadReplicas names the victims of an ordinary schedule whose data no client has read. The cues of episodes have no reason,
@@ -14,7 +15,7 @@ func unreadReplicas(run *history.Run) (untested counts.NotTested) {
 		if cue.Of(e) != cue.Unread || e.Reason == "" {
 			continue
 		}
-		text := "some replicas were not read, because " + sentence.Clip(sentence.OneLine(e.Reason), maxLimitBytes)
+		text := "some replicas were not read, because " + oneline.Clip(sentence.OneLine(e.Reason), maxLimitBytes)
 		for _, node := range e.Nodes {
 			untested = append(untested, counts.Untested{Text: text, Feature: node})
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 func isUnsignaled(f incident.Incident) bool {
@@ -21,7 +22,7 @@ func unsignaledAdvice(run *history.Run, v anomaly.Violation) string {
 		" Start the server with exec, or pass the signal on and wait for its exit."
 	for _, f := range incident.Until(run.Events, history.Never) {
 		if isUnsignaled(f) && isBetween(f.Time, v) {
-			return fmt.Sprintf(advice, sentence.Seconds(f.Time), plural.And(f.Nodes), sentence.OneLine(f.Detail))
+			return fmt.Sprintf(advice, timespan.InSeconds(f.Time), plural.And(f.Nodes), sentence.OneLine(f.Detail))
 		}
 	}
 	return ""

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
 
@@ -30,7 +30,7 @@ func (c *probeCheck) checkUsedTerms() {
 		if used, how := c.usedTermAbove(s, earlier[key]); how != "" {
 			reported[key] = true
 			c.report(anomaly.TermWentBack, s.Time, "%s reported term %d at %s and %s, but term %d after a restart, at %s.%s",
-				s.Node, used.Term, sentence.Seconds(used.Time), how, s.Term, sentence.Seconds(s.Time), termAdvice(c.run, anomaly.TermWentBack, true))
+				s.Node, used.Term, timespan.InSeconds(used.Time), how, s.Term, timespan.InSeconds(s.Time), termAdvice(c.run, anomaly.TermWentBack, true))
 		}
 		earlier[key] = append(earlier[key], s)
 	}
@@ -75,7 +75,7 @@ func (c *probeCheck) mayHaveForgotten(before, after history.Sample) bool {
 // endOfProcess returns until when the process of a sample certainly ran, given that another one did at a later time.
 func (c *probeCheck) endOfProcess(s history.Sample, later time.Duration) time.Duration {
 	for _, f := range incident.Until(c.run.Events, later) {
-		restarts := f.Type == history.Crash || rowof.Family(f.Of()).Restarts()
+		restarts := f.Type == history.Crash || marks.RowOf(f.Of()).Restarts()
 		if restarts && f.Time >= s.Time && slices.Contains(f.Nodes, s.Node) {
 			return f.Begin
 		}

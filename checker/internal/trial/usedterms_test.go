@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
 
@@ -14,7 +15,7 @@ func TestAUsedTermSurvivesARestart(t *testing.T) {
 	led, followed, forgot := state{Term: 5, Leader: true}, state{Term: 5}, state{HasTerm: true}
 	for name, c := range map[string]struct {
 		before, after state
-		family        history.Family
+		family        *family.Row
 		writesAt      string
 		volatile      bool
 		fails         bool
@@ -24,13 +25,13 @@ func TestAUsedTermSurvivesARestart(t *testing.T) {
 		"another acknowledged":  {before: followed, after: forgot, writesAt: "n2"},
 		"kept":                  {before: led, after: followed},
 		"declared":              {before: led, after: forgot, volatile: true},
-		"wiped":                 {before: led, after: forgot, family: history.FamilyWipe},
+		"wiped":                 {before: led, after: forgot, family: family.Wipe},
 		"left out of an answer": {before: led},
 		"replaying its log":     {before: state{Term: 5, Leader: true, Applied: 90}, after: state{Term: 2, Applied: 10}},
 		"has replayed it":       {before: state{Term: 5, Leader: true, Applied: 90}, after: state{Term: 2, Applied: 90}, fails: true},
 	} {
-		if c.family.Name == "" {
-			c.family = history.FamilyKill
+		if c.family == nil {
+			c.family = family.Kill
 		}
 		fault := faultOn("n1", c.family)
 		fault.Time = 20
@@ -54,10 +55,10 @@ func TestAVolatileTermAllowsOnlyWhatARestartExplains(t *testing.T) {
 		volatile bool
 		advice   string // empty for a pass
 	}{
-		"a restart":           {faultOn("n3", history.FamilyKill), false, "add durable_term: false to store.yaml."},
-		"a declared restart":  {faultOn("n3", history.FamilyKill), true, ""},
-		"a pause":             {faultOn("n3", history.FamilyPause), false, "add claims: {allow: [election safety]} to store.yaml."},
-		"declared, but pause": {faultOn("n3", history.FamilyPause), true, "add claims: {allow: [election safety]} to store.yaml."},
+		"a restart":           {faultOn("n3", family.Kill), false, "add durable_term: false to store.yaml."},
+		"a declared restart":  {faultOn("n3", family.Kill), true, ""},
+		"a pause":             {faultOn("n3", family.Pause), false, "add claims: {allow: [election safety]} to store.yaml."},
+		"declared, but pause": {faultOn("n3", family.Pause), true, "add claims: {allow: [election safety]} to store.yaml."},
 	} {
 		run := runWithProbes(history.Probes{}, c.fault, logged)
 		run.Manifest.Defaults = defaults.All()

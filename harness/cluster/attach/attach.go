@@ -54,6 +54,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Cluster is one that exists.
@@ -178,7 +179,7 @@ func (c Cluster) Validate() error {
 }
 
 // World returns the world of that cluster.
-func World(c Cluster) cluster.Standing { return &world{c} }
+func World(c Cluster) worlds.Standing { return &world{c} }
 
 type world struct{ of Cluster }
 

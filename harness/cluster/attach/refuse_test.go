@@ -13,6 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 func write(t *testing.T, path string, c Cluster) {
@@ -134,7 +135,7 @@ func TestRefused(t *testing.T) {
 
 // The faults that there are commands for are supported, and no others.
 func TestSupports(t *testing.T) {
-	for _, fault := range cluster.Faults {
+	for _, fault := range worlds.Faults {
 		all := Cluster{Kill: []string{"k"}, Start: []string{"s"}, Pause: []string{"p"}, Resume: []string{"r"}}
 		can := fault == cluster.KillFault || fault == cluster.PauseFault
 		if err := World(all).Supports(t.Context(), fault); (err == nil) != can {

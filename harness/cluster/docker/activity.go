@@ -5,11 +5,11 @@ import (
 	"path"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // Activity implements cluster.Metered.
-func (c *containers) Activity(ctx context.Context) (cluster.Activity, error) {
+func (c *containers) Activity(ctx context.Context) (worlds.Activity, error) {
 	activity, err := c.Links.Activity(ctx, c.spec.Nodes)
 	for name, disk := range activity.Disks {
 		disk.Changed = c.nodes[name].ownFiles(disk.Changed)

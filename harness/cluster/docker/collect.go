@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/collect"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 func (c *containers) Collect(ctx context.Context, name cluster.Node, dir string, patterns ...string) error {
@@ -23,7 +24,7 @@ func (n *node) collect(ctx context.Context, dir string, patterns []string) error
 		return err
 	}
 	defer packed.Content.Close()
-	into, err := collect.Into(dir, data, cluster.CollectLimit, patterns...)
+	into, err := collect.Into(dir, data, worlds.CollectLimit, patterns...)
 	if err != nil {
 		return err
 	}

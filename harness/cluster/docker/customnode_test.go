@@ -21,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // asModule returns a runFunc that calls testcontainers.Run as a module does, with an option of its own after the user's.
@@ -153,7 +154,7 @@ func TestFaultsOfCustomNodes(t *testing.T) {
 	e := engineOf(t)
 	image, upgrade := serverImage(t, e, "EXPOSE 8080\nVOLUME /var/lib/store"), serverImage(t, e, "VOLUME /var/lib/store\nENV VERSION=2")
 	var upgraded atomic.Bool
-	spec := cluster.Spec{Nodes: cluster.Names(2), Faults: cluster.Faults, Program: func(cluster.Place) (program cluster.Program) {
+	spec := cluster.Spec{Nodes: cluster.Names(2), Faults: worlds.Faults, Program: func(cluster.Place) (program cluster.Program) {
 		if upgraded.Load() {
 			program.Container.Image = upgrade
 		}

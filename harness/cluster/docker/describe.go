@@ -32,8 +32,6 @@ import (
 //
 // Of a node's Program, only Files, DataDirs, the limits of the simulation and Container.Image may be set.
 // The last replaces the request's image, as an upgrade needs.
-//
-// Deprecated: For Rashomon's own use. Use package rashomontest/containers.
 func WorldOf(run func(ctx context.Context, place cluster.Place, option testcontainers.ContainerCustomizer) (testcontainers.Container, error)) cluster.World {
 	return &customWorld{world: World().(*world), run: &nodeCode{start: run}}
 }

@@ -91,6 +91,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/internal/base/live"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // closeTimeout bounds how long Close tries to remove everything.
@@ -141,7 +142,7 @@ func (w *world) build(ctx context.Context, spec cluster.Spec, custom *nodeCode) 
 		return nil, errors.Join(fmt.Errorf("cannot build the Docker cluster: %w", err), c.Close())
 	}
 	w.lacks.Learn(agents.Lacks(spec.Faults, func(fault cluster.Fault) string { return c.hello().Lacks[fault] }))
-	if slices.Equal(spec.Faults, cluster.Faults) {
+	if slices.Equal(spec.Faults, worlds.Faults) {
 		shareProbe(c.hello().Lacks)
 	}
 	return c, nil

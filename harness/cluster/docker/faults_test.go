@@ -11,12 +11,13 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 func TestSupports(t *testing.T) {
 	needEngine(t)
 	w := World()
-	for _, fault := range append(cluster.Faults, "earthquake") {
+	for _, fault := range append(worlds.Faults, "earthquake") {
 		err := w.Supports(t.Context(), fault)
 		t.Logf("%s: %v", fault, err)
 		switch fault {

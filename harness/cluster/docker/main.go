@@ -6,7 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
 	"github.com/rashomon-io/rashomon/internal/build/rebuild"
-	"github.com/rashomon-io/rashomon/internal/node/linked"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 // serves says that this program calls Main, and so can be what runs in
@@ -23,7 +23,7 @@ var errNoMain = errors.New("this program must call docker.Main, targets.Main or 
 // binary; see package rebuild.
 func Main() {
 	serves = true
-	linked.Add(worldName, World)
+	worldrules.Link(worldName, World)
 	if dir, err := os.Getwd(); err == nil {
 		rebuild.StartedIn = dir
 	}

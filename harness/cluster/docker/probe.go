@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agents"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/build/gobuild"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // probeFile returns the file through which a command or test binary and its workers share why the engine lacks
@@ -39,6 +40,6 @@ func (w *world) recallProbe() {
 	}
 	var lacks map[cluster.Fault]string
 	if textfile.ReadJSON(path, &lacks) == nil {
-		w.lacks.Learn(agents.Lacks(cluster.Faults, func(fault cluster.Fault) string { return lacks[fault] }))
+		w.lacks.Learn(agents.Lacks(worlds.Faults, func(fault cluster.Fault) string { return lacks[fault] }))
 	}
 }

@@ -21,21 +21,22 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/build/equivalent"
 	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // Simulated returns a simulation in which this world's requests describe the nodes.
-func (w *customWorld) Simulated(simulation cluster.Deterministic) cluster.World {
+func (w *customWorld) Simulated(simulation worlds.Deterministic) cluster.World {
 	return simulatedWorld{simulation, w.run}
 }
 
 // A simulatedWorld converts requests of testcontainers-go to the programs that the simulation runs.
 type simulatedWorld struct {
-	cluster.Deterministic
+	worlds.Deterministic
 	run *nodeCode
 }
 
 // Simulated returns w, so that asking for the simulation again keeps the nodes' description.
-func (w simulatedWorld) Simulated(cluster.Deterministic) cluster.World { return w }
+func (w simulatedWorld) Simulated(worlds.Deterministic) cluster.World { return w }
 
 func (w simulatedWorld) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
 	target, port, waits := spec, cmp.Or(spec.Services.Port, containerrules.UsualPort), map[cluster.Node]startWait{}

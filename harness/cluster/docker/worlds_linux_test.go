@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/node/env"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 func init() { downtest.Main() }
@@ -35,7 +36,7 @@ func TestErrorsAreTheSameInEveryWorld(t *testing.T) {
 		t.Run(world.Name(), func(t *testing.T) {
 			var got map[string]string
 			logs := t.TempDir()
-			if virtual, ok := world.(cluster.Virtual); ok {
+			if virtual, ok := world.(worlds.Virtual); ok {
 				must(t, virtual.Live(t.Context(), 1, logs, func(ctx context.Context, _ string, _ func(func())) {
 					got = errorsWhileDown(ctx, t, world, logs)
 				}))
@@ -56,7 +57,7 @@ func errorsWhileDown(ctx context.Context, t *testing.T, world cluster.World, log
 		Nodes: cluster.Names(1), Logs: logs, Faults: []cluster.Fault{cluster.CutFault, cluster.ClientFault},
 		Program: func(place cluster.Place) cluster.Program { return downtest.Program(place, listen) },
 	}
-	_, virtual := world.(cluster.Virtual)
+	_, virtual := world.(worlds.Virtual)
 	if virtual {
 		spec.Faults = append(spec.Faults, cluster.DiskFault)
 	}

@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/agent"
-	"github.com/rashomon-io/rashomon/internal/node/linked"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 // patience is for how long a pod that runs waits for the harness, which looks for it all the time.
@@ -28,7 +28,7 @@ const patience = 30 * time.Second
 // Main carries out what pods need of this binary and exits, if the command line asks for that. Call it
 // first thing in main, of a program whose image is to be Image.
 func Main() {
-	linked.Add(worldName, World)
+	worldrules.Link(worldName, World)
 	agent.Serve(map[string]func([]string) error{agent.PodRole: func(args []string) error {
 		if len(args) == 0 {
 			return errors.New("missing subcommand")

@@ -51,6 +51,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/live"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const (
@@ -233,7 +234,7 @@ func (c *pods) Start(ctx context.Context, name cluster.Node) error {
 }
 
 // Activity implements cluster.Metered.
-func (c *pods) Activity(ctx context.Context) (cluster.Activity, error) {
+func (c *pods) Activity(ctx context.Context) (worlds.Activity, error) {
 	return c.Links.Activity(ctx, c.spec.Nodes)
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lifecycle"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A node is a pod.
@@ -246,7 +247,7 @@ func (n *node) collect(ctx context.Context, dir string, patterns []string) (err 
 	}
 	defer packed.Close()
 	defer context.AfterFunc(ctx, func() { packed.Close() })()
-	into, err := collect.Into(dir, agent.Data, cluster.CollectLimit, patterns...)
+	into, err := collect.Into(dir, agent.Data, worlds.CollectLimit, patterns...)
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const (
@@ -58,7 +59,7 @@ func (w *world) Supports(ctx context.Context, fault cluster.Fault) error {
 func (w *world) Build(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
 	c := &namespaces{spec: spec, nodes: nodes{}, machines: map[cluster.Node]*machine{}, proxies: proxy.NewNetwork()}
 	// Agents handle the clients' links too, and have all capabilities in the user namespace.
-	c.Members, c.Links = c.nodes, agents.Links(c.machines, proxy.NewNetwork(), cluster.Faults)
+	c.Members, c.Links = c.nodes, agents.Links(c.machines, proxy.NewNetwork(), worlds.Faults)
 	if err := c.build(ctx); err != nil {
 		if !errors.Is(err, errUnavailable) {
 			err = fmt.Errorf("cannot build the netns cluster: %w", err)

@@ -16,12 +16,13 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // runHarness starts a cluster with a paused node and a running one, and waits to be killed.
 func runHarness(logs string) error {
 	ctx := context.Background()
-	c, err := World().Build(ctx, testSpec(logs, 2, cluster.Faults...))
+	c, err := World().Build(ctx, testSpec(logs, 2, worlds.Faults...))
 	if err != nil {
 		return err
 	}

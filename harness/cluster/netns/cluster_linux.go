@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/proxy"
 	"github.com/rashomon-io/rashomon/harness/cluster/netns/internal/host"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 type nodes = lifecycle.Nodes[*run, *node]
@@ -64,7 +65,7 @@ func (c *namespaces) Collect(ctx context.Context, name cluster.Node, dir string,
 }
 
 // Activity implements cluster.Metered.
-func (c *namespaces) Activity(ctx context.Context) (cluster.Activity, error) {
+func (c *namespaces) Activity(ctx context.Context) (worlds.Activity, error) {
 	activity, err := c.Links.Activity(ctx, slices.Sorted(maps.Keys(c.machines)))
 	for name, disk := range activity.Disks {
 		activity.Disks[name] = c.nodes[name].dir.Usage(disk.DiskActivity, disk.Changed, disk.Lost)

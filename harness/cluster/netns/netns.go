@@ -28,13 +28,13 @@ package netns
 
 import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/node/linked"
+	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 )
 
 // worldName is what --world takes.
 const worldName = "netns"
 
-func init() { linked.Add(worldName, World) }
+func init() { worldrules.Link(worldName, World) }
 
 // World returns the world of processes in network namespaces.
 func World() cluster.World { return newWorld() }

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 func TestNodesAreSeparateHosts(t *testing.T) {
@@ -48,7 +49,7 @@ func TestLinkFaults(t *testing.T) {
 	const delay = 60 * time.Millisecond
 	f := build(t, testSpec(t.TempDir(), 3, cluster.CutFault, cluster.DelayFault, cluster.RateFault, cluster.LossFault)).start()
 	link := cluster.Link{From: "n1", To: "n2"}
-	before, err := f.Cluster.(cluster.Metered).Activity(t.Context())
+	before, err := f.Cluster.(worlds.Metered).Activity(t.Context())
 	check(t, err)
 	for _, test := range []struct {
 		condition cluster.Condition
@@ -72,7 +73,7 @@ func TestLinkFaults(t *testing.T) {
 			f.reaches("n3", "n2", protocol, "ok")
 		}
 	}
-	after, err := f.Cluster.(cluster.Metered).Activity(t.Context())
+	after, err := f.Cluster.(worlds.Metered).Activity(t.Context())
 	check(t, err)
 	if whole := after.Links[cluster.Link{From: "n3", To: "n2"}]; after.Links[link].Faulted <= before.Links[link].Faulted || whole.Total == 0 || whole.Faulted != 0 {
 		t.Errorf("the packet counts are %+v", after.Links)
@@ -145,7 +146,7 @@ func TestClockAndDiskFaults(t *testing.T) {
 	if content, err := os.ReadFile(filepath.Join(copied, "a")); string(content) != "kept\n" {
 		t.Errorf("collected %q, %v", content, err)
 	}
-	activity, err := f.Cluster.(cluster.Metered).Activity(ctx)
+	activity, err := f.Cluster.(worlds.Metered).Activity(ctx)
 	if err != nil || activity.Disks["n1"].Syncs == 0 || activity.Disks["n2"].Writes != 0 {
 		t.Errorf("the disk activity is %+v, %v", activity.Disks, err)
 	}
@@ -196,7 +197,7 @@ func BenchmarkBuildFiveNodes(b *testing.B) {
 // BenchmarkPartition measures the time until two of five nodes are cut off in both directions.
 func BenchmarkPartition(b *testing.B) {
 	f := build(b, testSpec(b.TempDir(), 5, cluster.CutFault)).start()
-	_, err := f.Cluster.(cluster.Metered).Activity(b.Context()) // as in a trial, the agents count packets
+	_, err := f.Cluster.(worlds.Metered).Activity(b.Context()) // as in a trial, the agents count packets
 	check(b, err)
 	var links []cluster.Link
 	for _, from := range f.Nodes()[:2] {

@@ -6,11 +6,12 @@ import (
 	"context"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // Activity implements cluster.Metered.
-func (l *loopback) Activity(context.Context) (cluster.Activity, error) {
-	activity := cluster.Activity{Links: l.network.Usage(), Disks: map[cluster.Node]cluster.DiskUsage{}}
+func (l *loopback) Activity(context.Context) (worlds.Activity, error) {
+	activity := worlds.Activity{Links: l.network.Usage(), Disks: map[cluster.Node]worlds.DiskUsage{}}
 	for name, n := range l.nodes {
 		if n.disk != nil {
 			activity.Disks[name] = n.dir.Usage(n.disk.Activity(), n.changed.Scan(), n.disk.Lost())

@@ -10,9 +10,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
-func readActivity(t *testing.T, c *loopback) cluster.Activity {
+func readActivity(t *testing.T, c *loopback) worlds.Activity {
 	t.Helper()
 	activity, err := c.Activity(t.Context())
 	must(t, err)
@@ -32,7 +33,7 @@ func TestLinkActivity(t *testing.T) {
 	_, err = request(c.Address("n1"), "ask n2", time.Minute)
 	must(t, err)
 	activity := readActivity(t, c)
-	if usage, observed := activity.Links[idle]; activity.Links[used].Faulted == 0 || !observed || usage != (cluster.Usage{}) {
+	if usage, observed := activity.Links[idle]; activity.Links[used].Faulted == 0 || !observed || usage != (worlds.Usage{}) {
 		t.Errorf("links %+v, want traffic blocked on %s and none on %s", activity.Links, used, idle)
 	}
 	if len(activity.Clocks)+len(activity.Disks) > 0 {

@@ -9,12 +9,13 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/proc"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // bypass returns a TCP connection on this machine's own address whose ends are of
 // different nodes, by the process groups; nil if there is none. What cannot be read is
 // taken for no connection.
-func bypass(groups map[int]cluster.Node) *cluster.Bypass {
+func bypass(groups map[int]cluster.Node) *worlds.Bypass {
 	owners := owners(groups)
 	listening := map[uint16]bool{}              // ports
 	ends := map[[2]netip.AddrPort]proc.Socket{} // by both addresses
@@ -30,7 +31,7 @@ func bypass(groups map[int]cluster.Node) *cluster.Bypass {
 		other, ours := ends[[2]netip.AddrPort{s.Remote, s.Local}]
 		from, to := owners[s.Inode], owners[other.Inode]
 		if ours && from != to && listening[s.Remote.Port()] {
-			return &cluster.Bypass{Link: cluster.Link{From: from, To: to}, Address: fmt.Sprintf("127.0.0.1:%d", s.Remote.Port())}
+			return &worlds.Bypass{Link: cluster.Link{From: from, To: to}, Address: fmt.Sprintf("127.0.0.1:%d", s.Remote.Port())}
 		}
 	}
 	return nil

@@ -13,13 +13,14 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // lsofTimeout bounds the time by which the search for a bypass can delay the end of a cut.
 const lsofTimeout = 2 * time.Second
 
 // bypassByLsof is bypass for a system without /proc. What lsof cannot show is taken for no connection.
-func bypassByLsof(lsof string, groups map[int]cluster.Node) *cluster.Bypass {
+func bypassByLsof(lsof string, groups map[int]cluster.Node) *worlds.Bypass {
 	if len(groups) < 2 {
 		return nil
 	}
@@ -31,7 +32,7 @@ func bypassByLsof(lsof string, groups map[int]cluster.Node) *cluster.Bypass {
 }
 
 // bypassInListing reads one field a line: g is a process group, n the addresses of a socket, and TST= its state.
-func bypassInListing(listing string, groups map[int]cluster.Node) *cluster.Bypass {
+func bypassInListing(listing string, groups map[int]cluster.Node) *worlds.Bypass {
 	type listener struct {
 		node cluster.Node
 		port string
@@ -58,7 +59,7 @@ func bypassInListing(listing string, groups map[int]cluster.Node) *cluster.Bypas
 	for ends, from := range owners {
 		to, port := owners[[2]string{ends[1], ends[0]}], portOf(ends[1])
 		if to != from && listening[listener{to, port}] {
-			return &cluster.Bypass{Link: cluster.Link{From: from, To: to}, Address: "127.0.0.1:" + port}
+			return &worlds.Bypass{Link: cluster.Link{From: from, To: to}, Address: "127.0.0.1:" + port}
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 func TestProxiedConnectionIsNoBypass(t *testing.T) {
@@ -59,7 +60,7 @@ func TestLsofShowsABypass(t *testing.T) {
 	defer accepted.Close()
 	hold("n1", dialed)
 	hold("n2", listener, accepted)
-	want := cluster.Bypass{Link: cluster.Link{From: "n1", To: "n2"}, Address: listener.Addr().String()}
+	want := worlds.Bypass{Link: cluster.Link{From: "n1", To: "n2"}, Address: listener.Addr().String()}
 	if found := bypassByLsof(lsof, groups); found == nil || *found != want {
 		t.Errorf("got %v, want %v", found, &want)
 	}

@@ -91,6 +91,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // closeTimeout bounds how long Close waits for a killed node to be gone. Only
@@ -150,7 +151,7 @@ type loopback struct {
 	network  *proxy.Network
 	data     claimed.Dir // parent of the nodes' data directories
 	guardian *guardian
-	bypass   atomic.Pointer[cluster.Bypass] // the first that was seen
+	bypass   atomic.Pointer[worlds.Bypass] // the first that was seen
 
 	closing  sync.Once
 	closeErr error

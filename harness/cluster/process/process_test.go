@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/localport"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/eventually"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // What cannot be injected is refused with a reason, not passed over.
@@ -33,7 +34,7 @@ func TestSupports(t *testing.T) {
 	if lackOfClocks() == nil {
 		can = append(can, cluster.ClockFault)
 	}
-	for _, fault := range append(cluster.Faults, "earthquake") {
+	for _, fault := range append(worlds.Faults, "earthquake") {
 		if err := World().Supports(t.Context(), fault); (err == nil) != slices.Contains(can, fault) {
 			t.Errorf("%s: %v", fault, err)
 		}

@@ -4,14 +4,15 @@ import (
 	"context"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // Activity implements cluster.Metered.
-func (s *simulation) Activity(context.Context) (cluster.Activity, error) {
-	activity := cluster.Activity{
-		Links:  make(map[cluster.Link]cluster.Usage, len(s.network.links)),
-		Clocks: map[cluster.Node]cluster.Usage{},
-		Disks:  map[cluster.Node]cluster.DiskUsage{},
+func (s *simulation) Activity(context.Context) (worlds.Activity, error) {
+	activity := worlds.Activity{
+		Links:  make(map[cluster.Link]worlds.Usage, len(s.network.links)),
+		Clocks: map[cluster.Node]worlds.Usage{},
+		Disks:  map[cluster.Node]worlds.DiskUsage{},
 	}
 	for way, l := range s.network.links {
 		l.mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A clock is a node's wall clock. It uses no locks, because the runtime reads it.
@@ -78,6 +79,6 @@ func (c *clock) showAfter(at moment, reads int64) moment {
 
 func (c *clock) now() time.Time { return time.Unix(0, c.read(now())) }
 
-func (c *clock) usage() cluster.Usage {
-	return cluster.Usage{Total: c.reads.Load(), Faulted: c.faultedReads.Load()}
+func (c *clock) usage() worlds.Usage {
+	return worlds.Usage{Total: c.reads.Load(), Faulted: c.faultedReads.Load()}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/build/imagefiles"
 	"github.com/rashomon-io/rashomon/internal/node/inputs"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // containerPath is Docker's PATH for an image that sets none.
@@ -176,8 +177,8 @@ func (c *container) enter(config *tracer.Config) error {
 type containers struct{ *simulation }
 
 var (
-	_ cluster.Executor    = containers{}
-	_ cluster.Accompanied = containers{}
+	_ cluster.Executor   = containers{}
+	_ worlds.Accompanied = containers{}
 )
 
 // Images returns the images that the nodes and companions have run.

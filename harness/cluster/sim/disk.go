@@ -17,10 +17,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
-	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/paths"
 	"github.com/rashomon-io/rashomon/internal/base/sparse"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A disk is a directory of files in memory.
@@ -69,15 +70,15 @@ func (d *disk) changedName(text string) {
 	d.meter.ChangedName()
 	d.trace.Record("%s", text)
 	recent := d.unsyncedNames[max(len(d.unsyncedNames)-maxUnsyncedNames, 0):]
-	d.unsyncedNames = append(recent, phrases.UndoneChange(text, d.meter.CurrentCaller()))
+	d.unsyncedNames = append(recent, marks.UndoneChange(text, d.meter.CurrentCaller()))
 }
 
 // Activity returns what has happened to the disk since it was created.
-func (d *disk) Activity() cluster.DiskActivity { return d.meter.Activity() }
+func (d *disk) Activity() worlds.DiskActivity { return d.meter.Activity() }
 
 // Usage implements storage.
-func (d *disk) Usage() cluster.DiskUsage {
-	return cluster.DiskUsage{DiskActivity: d.Activity(), Lost: d.meter.Lost()}
+func (d *disk) Usage() worlds.DiskUsage {
+	return worlds.DiskUsage{DiskActivity: d.Activity(), Lost: d.meter.Lost()}
 }
 
 // Harm implements storage.
@@ -151,7 +152,7 @@ func (d *disk) suffer(harm cluster.Harm) error {
 		d.saved = d.copied(d.files)
 	case cluster.Wiped:
 		for _, file := range d.files {
-			d.meter.Add(cluster.DiskActivity{BytesDropped: file.memory.size})
+			d.meter.Add(worlds.DiskActivity{BytesDropped: file.memory.size})
 		}
 		clear(d.files)
 		d.sync()
@@ -178,7 +179,7 @@ func (d *disk) lose(keep func() bool) {
 	if keep() {
 		d.syncNames()
 	}
-	d.meter.Add(cluster.DiskActivity{CommittedNamesLost: max(d.committedNames-d.syncedNames, 0)})
+	d.meter.Add(worlds.DiskActivity{CommittedNamesLost: max(d.committedNames-d.syncedNames, 0)})
 	d.files = maps.Clone(d.synced)
 	var lost []string
 	for _, name := range slices.Sorted(maps.Keys(d.files)) {
@@ -218,7 +219,7 @@ func (d *disk) refuse(call, name string, by ...cluster.Harm) error {
 	if d.harm == cluster.Unharmed || !slices.Contains(by, d.harm) {
 		return nil
 	}
-	d.meter.Add(cluster.DiskActivity{Failed: 1})
+	d.meter.Add(worlds.DiskActivity{Failed: 1})
 	d.trace.Failed(call, name, d.trace.Caller())
 	why := syscall.EIO
 	if d.harm == cluster.Full {
@@ -233,7 +234,7 @@ func (d *disk) crawl() {
 	delay := d.harm.SyncDelay()
 	d.mu.Unlock()
 	if delay > 0 {
-		d.meter.Add(cluster.DiskActivity{Delayed: 1})
+		d.meter.Add(worlds.DiskActivity{Delayed: 1})
 	}
 	time.Sleep(delay + syncDuration(d.syncs, d.syncTime))
 }
@@ -259,7 +260,7 @@ func (m *mounted) hold() error {
 
 // holder returns the disk that files of that name are on.
 func (m *mounted) holder(name string) *mounted {
-	if cluster.IsEvidence(name) {
+	if worlds.IsEvidence(name) {
 		return &mounted{m.disk.evidence, m.life}
 	}
 	return m
@@ -314,7 +315,7 @@ func (m *mounted) change(call, name, what string, change func(found *content)) e
 }
 
 func (m *mounted) Rename(from, to string) error {
-	if cluster.IsEvidence(from) || cluster.IsEvidence(to) {
+	if worlds.IsEvidence(from) || worlds.IsEvidence(to) {
 		return &os.LinkError{Op: "rename", Old: from, New: to, Err: syscall.EXDEV}
 	}
 	return m.change("rename", from, "renamed to "+to, func(found *content) { m.disk.files[to] = found })
@@ -342,6 +343,6 @@ func (m *mounted) Sync() (err error) {
 	if names > m.disk.syncedNames {
 		m.disk.synced, m.disk.syncedNames = files, names
 	}
-	m.disk.meter.Add(cluster.DiskActivity{Syncs: 1})
+	m.disk.meter.Add(worlds.DiskActivity{Syncs: 1})
 	return nil
 }

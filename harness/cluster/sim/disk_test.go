@@ -12,9 +12,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
-const sector = cluster.Sector
+const sector = worlds.Sector
 
 func contents(t rapid.TB, d cluster.Disk, name string) []byte {
 	file, err := d.Open(name, os.O_RDONLY)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 func TestDiskCountsItsActivity(t *testing.T) {
@@ -26,7 +27,7 @@ func TestDiskCountsItsActivity(t *testing.T) {
 	}
 	must(t, d.suffer(cluster.Unsynced))
 	must(t, d.suffer(cluster.Flipped))
-	want := cluster.DiskActivity{Writes: 3, BytesWritten: sector + 100, Syncs: 2, BytesDropped: 100, Failed: 1, BitsFlipped: 1}
+	want := worlds.DiskActivity{Writes: 3, BytesWritten: sector + 100, Syncs: 2, BytesDropped: 100, Failed: 1, BitsFlipped: 1}
 	if got := d.Activity(); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
@@ -56,7 +57,7 @@ func TestFaultsSpareEvidence(t *testing.T) {
 			t.Fatalf("after %q: got %q, want %q", harm, got, want)
 		}
 	}
-	if got := d.Activity(); got != (cluster.DiskActivity{}) {
+	if got := d.Activity(); got != (worlds.DiskActivity{}) {
 		t.Errorf("evidence was counted: %+v", got)
 	}
 }

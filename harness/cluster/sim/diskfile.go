@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A content is what a file holds.
@@ -127,7 +128,7 @@ func (f *file) Sync() (err error) {
 	}
 	flush.Finish()
 	f.disk.committedNames = max(f.disk.committedNames, names)
-	f.disk.meter.Add(cluster.DiskActivity{Syncs: 1})
+	f.disk.meter.Add(worlds.DiskActivity{Syncs: 1})
 	return nil
 }
 

@@ -11,10 +11,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/hooks"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/node/calendar"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // The helper is this program with initHelperArgument and the directory of a request. See savedInit.
@@ -55,7 +55,7 @@ func serveInit(dir string) error {
 		return err
 	}
 	result.Reusable = failure == nil
-	return history.WriteJSON(filepath.Join(dir, initResultFile), result)
+	return runfiles.WriteJSON(filepath.Join(dir, initResultFile), result)
 }
 
 // run runs the command in a cluster in which nothing else runs. An error means that the result is not reusable.

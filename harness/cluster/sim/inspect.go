@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/analysis/census"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // setBranch makes the runtime mix a salt into its random numbers from a virtual time on. It is nil without the patched runtime.
@@ -81,7 +82,7 @@ func (s *simulation) takeCensus() {
 // stacksOf returns those of the stack traces that have a node's label.
 func stacksOf(node cluster.Node, all []byte) (own []byte) {
 	for stack := range bytes.SplitSeq(all, []byte("\n\n")) {
-		if label, _ := stacks.Label(string(stack), cluster.NodeLabel); label == node {
+		if label, _ := stacks.Label(string(stack), worlds.NodeLabel); label == node {
 			own = append(append(own, stack...), "\n\n"...)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const (
@@ -44,7 +45,7 @@ type link struct {
 	byPort    map[addr]cluster.Condition // replaces it for the connections to these addresses
 	free      moment                     // when what was sent at a bounded rate has left
 	senders   []*conn                    // whose bytes cross it
-	usage     cluster.Usage
+	usage     worlds.Usage
 	unpowered bool // the receiving machine is off
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/build/overlay"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
 	"github.com/rashomon-io/rashomon/internal/node/nodekind"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // endBudget is for the goroutines of nodes to end, in virtual time.
@@ -78,7 +79,7 @@ type life struct {
 // A storage is a node's disk, as faults and reports see it.
 type storage interface {
 	Harm(cluster.Harm) error
-	Usage() cluster.DiskUsage
+	Usage() worlds.DiskUsage
 	Collect(ctx context.Context, dir string, patterns []string) error
 }
 
@@ -176,7 +177,7 @@ func (n *node) start() error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithCancel(pprof.WithLabels(context.Background(), pprof.Labels(cluster.NodeLabel, n.place.Node)))
+	ctx, cancel := context.WithCancel(pprof.WithLabels(context.Background(), pprof.Labels(worlds.NodeLabel, n.place.Node)))
 	l := &life{log: log, cancel: cancel, terminate: cancel}
 	if n.machine == nil {
 		n.run(ctx, l, program)

@@ -52,10 +52,11 @@ import (
 	"github.com/rashomon-io/rashomon/internal/node/calendar"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // World returns the world of virtual time. Supports tells which faults it injects.
-func World() cluster.Virtual { return world{} }
+func World() worlds.Virtual { return world{} }
 
 type world struct{}
 

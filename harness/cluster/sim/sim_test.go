@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // What cannot be injected is refused with a reason, not passed over.
@@ -25,7 +26,7 @@ func TestSupports(t *testing.T) {
 	if canPause() != nil {
 		cannot = append(cannot, cluster.PauseFault)
 	}
-	for _, fault := range append(slices.Clone(cluster.Faults), "earthquake") {
+	for _, fault := range append(slices.Clone(worlds.Faults), "earthquake") {
 		if err := World().Supports(t.Context(), fault); (err != nil) != slices.Contains(cannot, fault) {
 			t.Errorf("%s: %v", fault, err)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/backoff"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 )
 
@@ -41,7 +41,7 @@ func (s *Situation) Note(event history.Event, now time.Duration) {
 		event.Time = now
 		s.clocks = append(s.clocks, event)
 	}
-	if event.Type == history.Inject && rowof.Family(event.Of()).Damages() {
+	if event.Type == history.Inject && marks.RowOf(event.Of()).Damages() {
 		s.damaged = append(s.damaged, event.Nodes...)
 	}
 	switch {

@@ -14,10 +14,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/paths"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const (
@@ -29,28 +30,28 @@ const (
 
 // A Meter counts what each fault affected, and what the system used during the whole run.
 type Meter struct {
-	cluster cluster.Metered // nil if the world counts nothing
+	cluster worlds.Metered // nil if the world counts nothing
 	logf    func(format string, arguments ...any)
 
 	mu     sync.Mutex
-	first  *cluster.Activity // nil if that reading failed; likewise below
-	latest *cluster.Activity
+	first  *worlds.Activity // nil if that reading failed; likewise below
+	latest *worlds.Activity
 	active map[int]meteredFault // by fault number
 }
 
 type meteredFault struct {
 	inject history.Event
-	before *cluster.Activity
+	before *worlds.Activity
 }
 
 // Start takes the first reading. It must be called before the load starts. If c is nil, nothing is counted.
-func Start(ctx context.Context, c cluster.Metered, logf func(string, ...any)) *Meter {
+func Start(ctx context.Context, c worlds.Metered, logf func(string, ...any)) *Meter {
 	m := &Meter{cluster: c, logf: logf, active: map[int]meteredFault{}}
 	m.first = m.read(ctx)
 	return m
 }
 
-func (m *Meter) read(ctx context.Context) *cluster.Activity {
+func (m *Meter) read(ctx context.Context) *worlds.Activity {
 	if m.cluster == nil || ctx.Err() != nil {
 		return nil
 	}
@@ -90,7 +91,7 @@ func (m *Meter) Annotate(ctx context.Context, e *history.Event) {
 // PowerLoss calls cut, which takes the power from some nodes outside the nemesis, and returns what that has discarded. The
 // activity is nil if the world counts nothing.
 func (m *Meter) PowerLoss(ctx context.Context, nodes []cluster.Node, cut func() error) (*history.Activity, error) {
-	reading := func() *cluster.Activity {
+	reading := func() *worlds.Activity {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		return m.read(ctx)
@@ -101,12 +102,12 @@ func (m *Meter) PowerLoss(ctx context.Context, nodes []cluster.Node, cut func() 
 	if before == nil || after == nil {
 		return nil, err
 	}
-	loss := history.Event{Family: history.FamilyPowerLoss.Name, Nodes: nodes}
+	loss := history.Event{Family: family.PowerLoss.Name, Nodes: nodes}
 	return &history.Activity{Counts: affected(loss, before, after), Lost: lost(loss, after)}, err
 }
 
 // affected returns the effects of a fault on its victims between two readings.
-func affected(inject history.Event, before, after *cluster.Activity) map[history.Counter]int64 {
+func affected(inject history.Event, before, after *worlds.Activity) map[history.Counter]int64 {
 	counts := map[history.Counter]int64{}
 	for _, link := range inject.Directed() {
 		if inject.Write != nil { // which left the link as it was
@@ -116,7 +117,7 @@ func affected(inject history.Event, before, after *cluster.Activity) map[history
 		}
 	}
 	family := inject.Of()
-	losesUnsynced := rowof.Family(family).LosesUnsyncedData
+	losesUnsynced := marks.RowOf(family).LosesUnsyncedData
 	for _, node := range inject.Nodes {
 		if usage, observed := after.Clocks[node]; observed && family.On == history.OnClocks {
 			counts[history.ClockReads] += usage.Faulted - before.Clocks[node].Faulted
@@ -135,13 +136,13 @@ func affected(inject history.Event, before, after *cluster.Activity) map[history
 }
 
 // lost describes what a fault has discarded, if it is a power loss.
-func lost(inject history.Event, after *cluster.Activity) (sentences []string) {
-	if !rowof.Family(inject.Of()).LosesUnsyncedData {
+func lost(inject history.Event, after *worlds.Activity) (sentences []string) {
+	if !marks.RowOf(inject.Of()).LosesUnsyncedData {
 		return nil
 	}
 	for _, node := range inject.Nodes {
 		for _, sentence := range after.Disks[node].Lost {
-			sentences = append(sentences, phrases.AtNode(node, sentence))
+			sentences = append(sentences, marks.AtNode(node, sentence))
 		}
 	}
 	return sentences
@@ -154,7 +155,7 @@ func packetCounter(link cluster.Link) history.Counter {
 	return history.Packets
 }
 
-func diskCounts(a cluster.DiskActivity) map[history.Counter]int64 {
+func diskCounts(a worlds.DiskActivity) map[history.Counter]int64 {
 	return map[history.Counter]int64{
 		history.DiskWrites: a.Writes, history.DiskSyncs: a.Syncs, history.BytesDropped: a.BytesDropped,
 		history.BitsFlipped: a.BitsFlipped, history.FailedCalls: a.Failed, history.DelayedSyncs: a.Delayed,
@@ -171,7 +172,7 @@ func (m *Meter) Finish(ctx context.Context, unlinked error, logFiles []string) h
 		describeFiles(activity, last.Disks, logFiles)
 	}
 	m.mu.Unlock()
-	if bypass, ok := errors.AsType[*cluster.Bypass](unlinked); ok {
+	if bypass, ok := errors.AsType[*worlds.Bypass](unlinked); ok {
 		activity.Bypass, activity.BypassAddress = bypass.Link.String(), bypass.Address
 	} else if unlinked != nil {
 		activity.Counts[history.Packets] = 0
@@ -180,7 +181,7 @@ func (m *Meter) Finish(ctx context.Context, unlinked error, logFiles []string) h
 }
 
 // totals returns what all nodes did between two readings.
-func totals(first, last *cluster.Activity) map[history.Counter]int64 {
+func totals(first, last *worlds.Activity) map[history.Counter]int64 {
 	counts := map[history.Counter]int64{}
 	for link, usage := range last.Links {
 		counts[packetCounter(link)] += usage.Total - first.Links[link].Total
@@ -197,7 +198,7 @@ func totals(first, last *cluster.Activity) map[history.Counter]int64 {
 }
 
 // describeFiles sets the fields of activity that say whether the disks held the system's data.
-func describeFiles(activity *history.Activity, disks map[cluster.Node]cluster.DiskUsage, logFiles []string) {
+func describeFiles(activity *history.Activity, disks map[cluster.Node]worlds.DiskUsage, logFiles []string) {
 	mayHaveData, hasLogs := false, false
 	others, outside := map[string]bool{}, map[string]bool{}
 	for _, disk := range disks {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 func TestLogsAreNotData(t *testing.T) {
@@ -25,7 +26,7 @@ func TestLogsAreNotData(t *testing.T) {
 		{"only a marker", files{"up": 0}, 0, true},
 	} {
 		activity := &history.Activity{Counts: map[history.Counter]int64{history.DiskWrites: 9, history.BytesDropped: test.dropped}}
-		describeFiles(activity, map[cluster.Node]cluster.DiskUsage{"n1": {Changed: test.changed}, "n2": {Changed: files{}}}, []string{"log/*.txt"})
+		describeFiles(activity, map[cluster.Node]worlds.DiskUsage{"n1": {Changed: test.changed}, "n2": {Changed: files{}}}, []string{"log/*.txt"})
 		if activity.NoData != test.noData {
 			t.Errorf("%s: NoData is %v", test.name, activity.NoData)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const (
@@ -121,8 +122,8 @@ func (r *Runner) Traffic(ctx context.Context) Traffic {
 }
 
 // links returns the use of the links whose packets the world can count.
-func (r *Runner) links(ctx context.Context) map[cluster.Link]cluster.Usage {
-	metered, ok := cluster.As[cluster.Metered](r.Cluster)
+func (r *Runner) links(ctx context.Context) map[cluster.Link]worlds.Usage {
+	metered, ok := cluster.As[worlds.Metered](r.Cluster)
 	if !ok {
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // A Logbook accumulates the contents of the nodes' replicated logs over several reads.
@@ -94,7 +95,7 @@ func (c *Collector) KeepLogs(ctx context.Context) {
 			err = fmt.Errorf("the replicated log of %s is incomplete: %w", node, err)
 			all = append(all, history.Step{Type: history.Cut, Text: history.CommandText(err.Error())})
 		}
-		return errors.Join(err, unread, history.WriteSteps(c.Files, node, all))
+		return errors.Join(err, unread, runfiles.WriteSteps(c.Files, node, all))
 	}, nil)
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/cue"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // These limit the operations of one cue.
@@ -39,7 +39,7 @@ type Config struct {
 	// Registers means that any key can be read, and Deletes that any can be deleted.
 	Registers, Deletes bool
 	// Keys, if not nil, describes the keys of a workload without registers.
-	Keys *heartbeat.Keys
+	Keys *capability.Keys
 	// ReadAll, if not nil, returns reads of the data of a workload that has neither.
 	ReadAll func(cluster.Node) []history.Operation
 	// Spares reports whether a key must be left alone.
@@ -71,18 +71,18 @@ type key struct {
 // New returns the guests of a trial.
 func New(c Config) *Guests {
 	if c.Registers {
-		c.Keys = &heartbeat.Keys{Changes: changeOfRegister, Read: func(key string) history.Operation {
+		c.Keys = &capability.Keys{Changes: changeOfRegister, Read: func(key string) history.Operation {
 			return history.Operation{Kind: history.Read, Key: key}
 		}}
 	}
 	return &Guests{Config: c, since: map[cluster.Node]time.Duration{}, asked: map[cluster.Node]bool{}}
 }
 
-func changeOfRegister(o *history.Operation) []heartbeat.Change {
+func changeOfRegister(o *history.Operation) []capability.Change {
 	if o.Kind == history.Read {
 		return nil
 	}
-	return []heartbeat.Change{{Key: o.Key, Removes: o.Kind == history.Delete}}
+	return []capability.Change{{Key: o.Key, Removes: o.Kind == history.Delete}}
 }
 
 // Observe takes note of a completed operation, whoever has sent it.

@@ -14,7 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/cue"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // A script has guests, and keeps what they issue.
@@ -109,9 +109,9 @@ func TestOtherWorkloadsAreReadWhole(t *testing.T) {
 }
 
 func TestKeysOfOtherWorkloadsAreRead(t *testing.T) {
-	s := newScript(Config{Deletes: true, Keys: &heartbeat.Keys{
-		Changes: func(o *history.Operation) []heartbeat.Change {
-			return []heartbeat.Change{{Key: o.Key + "1"}, {Key: o.Key + "2"}}
+	s := newScript(Config{Deletes: true, Keys: &capability.Keys{
+		Changes: func(o *history.Operation) []capability.Change {
+			return []capability.Change{{Key: o.Key + "1"}, {Key: o.Key + "2"}}
 		},
 		Read: func(key string) history.Operation { return history.Operation{Kind: "get", Key: key} },
 	}})

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 const (
@@ -117,7 +118,7 @@ func (x *Changer) Settle(ctx context.Context, limit time.Duration) error {
 	if err == nil || ctx.Err() != nil {
 		return nil
 	}
-	x.Recorder.Event(history.Event{Type: history.Trouble, Family: history.FamilyMembers.Name, Reason: err.Error()})
+	x.Recorder.Event(history.Event{Type: history.Trouble, Family: family.Members.Name, Reason: err.Error()})
 	return err
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
-	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // PerNode is the greatest number of observers at one node. Two of them read and two update, so that each pair keeps its
@@ -41,7 +41,7 @@ func Within(connections int) int { return min(max(connections, 0), PerNode/2) }
 
 // Config is what the observers need of a trial.
 type Config struct {
-	Plan *heartbeat.Plan
+	Plan *capability.Heartbeat
 	// Workers counts all workers, of which the last PerSlot times Slots are the observers.
 	Workers, Slots, PerSlot int
 	// LeaderOnly spares the nodes that do not lead, while one does.

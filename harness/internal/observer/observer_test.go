@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/trial/heartbeat"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 func TestOnlyALeaderIsReadIfOnlyItServes(t *testing.T) {
@@ -25,7 +25,7 @@ func TestOnlyALeaderIsReadIfOnlyItServes(t *testing.T) {
 		"a node that fails": {[]history.Operation{acknowledged, refused, failed}, true},
 	} {
 		all := New(Config{
-			Plan:    &heartbeat.Plan{Read: func(int, string) history.Operation { return history.Operation{Kind: history.Read} }},
+			Plan:    &capability.Heartbeat{Read: func(int, string) history.Operation { return history.Operation{Kind: history.Read} }},
 			Workers: 3, Slots: 1, PerSlot: 1, LeaderOnly: true, Interval: func() time.Duration { return time.Second },
 		})
 		for _, o := range c.seen {
@@ -44,7 +44,7 @@ func TestAHeartbeatIsReadBackWhoeverHasWrittenIt(t *testing.T) {
 	read := func(slot int, _ string) history.Operation {
 		return history.Operation{Kind: history.Read, Key: []string{"a", "b", "c"}[slot]}
 	}
-	all := New(Config{Plan: &heartbeat.Plan{Read: read, OwnKeys: true, Registers: true}, Workers: 24, Slots: 3, PerSlot: 4})
+	all := New(Config{Plan: &capability.Heartbeat{Read: read, OwnKeys: true, Registers: true}, Workers: 24, Slots: 3, PerSlot: 4})
 	all.Completed(&history.Operation{Process: all.First(), Kind: history.Write, Key: "a", Outcome: history.Fail, Error: "refused"})
 	all.Completed(&history.Operation{Process: all.First(), Kind: history.Write, Key: "c", Input: history.Ints(1), Outcome: history.OK})
 	if got := all.FinalReads("n1"); len(got) != 1 || got[0].Key != "c" {

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // A Prober compares the replicas at the end of a trial, and writes everything that was probed.
@@ -129,7 +130,7 @@ func (p *Prober) Write(catchUp *history.CatchUp) error {
 	if catchUp == nil && len(probes.Assertions)+len(probes.AssertionErrors) == 0 {
 		return nil
 	}
-	return history.WriteProbes(p.Dir, &probes)
+	return runfiles.WriteProbes(p.Dir, &probes)
 }
 
 // asserters returns the directories of logs whose assertions count.

@@ -5,18 +5,19 @@ package recording
 import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // A Recorder is a [history.Recorder] that masks secrets in free text. It leaves keys, values and names as they are,
 // because verdicts and replays depend on them.
 type Recorder struct {
-	*history.Recorder
+	*runfiles.Recorder
 	secrets *secrets.Set
 }
 
 // New is like [history.NewRecorder]. The set may be nil, and may grow during the recording.
 func New(dir string, set *secrets.Set) (*Recorder, error) {
-	recorder, err := history.NewRecorder(dir)
+	recorder, err := runfiles.NewRecorder(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +41,7 @@ func (r *Recorder) Lane() *Lane { return &Lane{r.Recorder.Lane(), r.secrets} }
 
 // A Lane records the operations of one worker.
 type Lane struct {
-	*history.Lane
+	*runfiles.Lane
 	secrets *secrets.Set
 }
 

@@ -19,7 +19,9 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -93,7 +95,7 @@ func TestLostReplyRepeatsAnUpdate(t *testing.T) {
 				unanswered++
 			}
 		}
-		row := xslices.Find(result.Coverage, func(row counts.Coverage) bool { return row.Name == history.FamilyLostReply.Name })
+		row := xslices.Find(result.Coverage, func(row counts.Coverage) bool { return row.Name == family.LostReply.Name })
 		if lost := int(row.Counts["lost_replies"]); lost == 0 || lost != unanswered {
 			t.Errorf("%d replies count as lost, but %d calls failed", lost, unanswered)
 		}
@@ -195,7 +197,7 @@ func TestFaultOnOnePort(t *testing.T) {
 		median := func(node cluster.Node) time.Duration {
 			return slices.Sorted(slices.Values(took[node]))[len(took[node])/2]
 		}
-		_, virtual := world.(cluster.Virtual)
+		_, virtual := world.(worlds.Virtual)
 		for _, other := range []cluster.Node{"n3", "n4"} {
 			// A busy machine delays all servers, so only the difference is known in real time.
 			if median("n2") < median(other)+delay || virtual && slices.Max(took[other]) > delay/10 {

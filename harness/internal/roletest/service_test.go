@@ -31,6 +31,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/speed"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -289,7 +290,7 @@ func injected(run *history.Run) []history.Event {
 func inEachWorld(t *testing.T, test func(*testing.T, cluster.World)) {
 	for _, world := range []cluster.World{sim.World(), process.World(), netns.World(), docker.World()} {
 		t.Run(world.Name(), func(t *testing.T) {
-			if _, virtual := world.(cluster.Virtual); !virtual {
+			if _, virtual := world.(worlds.Virtual); !virtual {
 				testtier.RealTime(t, "runs real nodes")
 			}
 			t.Parallel()

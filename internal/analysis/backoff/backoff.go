@@ -11,7 +11,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 const (
@@ -81,7 +81,7 @@ func (t *Tracker) Note(event history.Event, now time.Duration) {
 // faultOf returns the paths on which a fault makes packets vanish.
 func (t *Tracker) faultOf(event history.Event) (f fault) {
 	switch {
-	case rowof.Family(event.Of()).DropsConnections:
+	case marks.RowOf(event.Of()).DropsConnections:
 		f.least = keepalive
 		for _, node := range event.Nodes {
 			for _, other := range t.hosts {

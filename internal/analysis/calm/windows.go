@@ -10,7 +10,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/backoff"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -224,7 +223,7 @@ func absences(run *history.Run, hit func(incident.Incident) []string) (all []abs
 		}
 	}
 	for _, f := range incident.Until(run.Events, history.Never) {
-		nodes, row := hit(f), rowof.Family(f.Of())
+		nodes, row := hit(f), marks.RowOf(f.Of())
 		add(f.Begin, f.End, nodes, "a fault was in effect")
 		add(f.End, resumed[f.Fault], nodes, waitsForTCP)
 		if row.Damages() { // The node may refuse to run from then on.

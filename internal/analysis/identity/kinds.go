@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
@@ -27,7 +27,7 @@ func KindOf(name string) Kind {
 
 // KindsOf returns all kinds that a fault belongs to. A power loss, for example, is also a restart.
 func KindsOf(f history.Family) []Kind {
-	if rowof.Family(f).Restarts() {
+	if marks.RowOf(f).Restarts() {
 		return xslices.Distinct([]Kind{KindOf(f.Name), Restart})
 	}
 	return []Kind{KindOf(f.Name)}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 )
 
 // Deed is like [Incident.Clause], but is about all victims and has no details, as in "n2's clock had been set back".
@@ -41,7 +40,7 @@ func clockDeed(c history.Clock) string {
 func (f Incident) heldMessage(link history.Link) string {
 	way := " from " + link.From + " to " + link.To
 	switch {
-	case rowof.Family(f.Of()).LosesReply:
+	case marks.RowOf(f.Of()).LosesReply:
 		return "a reply" + way + " had been lost"
 	case f.Mode == marks.Cut:
 		return "a message" + way + " had been lost"

@@ -7,7 +7,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
@@ -20,7 +19,7 @@ func (f Incident) Noun() string {
 	if f.stallsGoroutine() {
 		return "goroutine stall"
 	}
-	if rowof.Family(f.Of()).LosesReply {
+	if marks.RowOf(f.Of()).LosesReply {
 		return "lost reply"
 	}
 	if f.Write != nil && f.Mode == marks.Cut {
@@ -35,7 +34,7 @@ func (f Incident) stallsGoroutine() bool { return f.Shape == marks.StalledGorout
 
 // String returns a text such as "partition of n2 from 0.600 s to 1.700 s".
 func (f Incident) String() string {
-	text, row := f.Noun(), rowof.Family(f.Of())
+	text, row := f.Noun(), marks.RowOf(f.Of())
 	if place := f.place(); place != "" {
 		text += " " + place
 	}
@@ -54,7 +53,7 @@ func (f Incident) String() string {
 func (f Incident) place() string {
 	nodes, links := plural.And(plural.Abridge(slices.Sorted(slices.Values(f.Nodes)), maxNodes)), f.Directed()
 	nodes = f.withRole(nodes)
-	switch row := rowof.Family(f.Of()); {
+	switch row := marks.RowOf(f.Of()); {
 	case len(links) == 1 && row.LosesReply:
 		return "from " + links[0].From + " to " + f.withRole(links[0].To)
 	case len(links) == 1 && f.Role == "":

@@ -1,4 +1,6 @@
-// Package marks records and recognizes the facts that the formats of a run have no field for.
+// Package marks records and recognizes the facts that the formats of a run have no field for. Some are stored
+// only as a sentence, whose writer and reader are then side by side. Stored runs stay readable, so the words that a reader
+// looks for must not change.
 package marks
 
 import (

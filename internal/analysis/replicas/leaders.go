@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 // A vote is one node's in one term.
@@ -36,7 +36,7 @@ func (j *judge) vote(term uint64, voter string, v vote) {
 // remember its vote across that. Two leaders in one term are still a violation.
 func (j *judge) lostDisk(node string) bool {
 	return slices.ContainsFunc(j.run.Events, func(e history.Event) bool {
-		return e.Type == history.Inject && rowof.Family(e.Of()).Rewinds && slices.Contains(e.Nodes, node)
+		return e.Type == history.Inject && marks.RowOf(e.Of()).Rewinds && slices.Contains(e.Nodes, node)
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // runOf is of three nodes with these logs, whose steps are separated by commas.
@@ -164,7 +165,7 @@ func TestUnbacked(t *testing.T) {
 // on a majority.
 func TestUnbackedAfterChanges(t *testing.T) {
 	const has, lacks = "append 1 1 set x 7", "append 2 1 set y 7"
-	unknown := history.Event{Type: history.Trouble, Family: history.FamilyMembers.Name, Reason: "nobody knows whether n4 has left"}
+	unknown := history.Event{Type: history.Trouble, Family: family.Members.Name, Reason: "nobody knows whether n4 has left"}
 	for name, test := range map[string]struct {
 		logs   []string
 		events []history.Event

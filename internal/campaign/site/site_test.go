@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/results/campaign"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/testtier/chromium"
 	"github.com/rashomon-io/rashomon/reports/runreport"
 )
@@ -36,12 +37,12 @@ func keep(t *testing.T, dir, options string, seed uint64) {
 		o.Key, o.Node, o.Outcome, o.Invoke, o.Complete = "k", "n1", history.OK, time.Duration(2*i+1)*time.Millisecond, time.Duration(2*i+2)*time.Millisecond
 		run.History.Operations = append(run.History.Operations, o)
 	}
-	if err := history.WriteRun(dir, run); err != nil {
+	if err := runfiles.WriteRun(dir, run); err != nil {
 		t.Fatal(err)
 	}
 	run.Manifest.Version = history.Version
 	result := checker.Check(t.Context(), run, checker.Register, checker.Options{Drawing: filepath.Join(dir, history.PorcupineFile)})
-	if err := history.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {
+	if err := runfiles.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {
 		t.Fatal(err)
 	}
 	if err := runreport.WriteRun(run, result); err != nil {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/failover"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
@@ -17,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -148,7 +148,7 @@ func shareNodes(systems []System) {
 	var open []*harness.Trial
 	for i := range systems {
 		t := &systems[i].Example
-		_, attached := t.World.(cluster.Standing)
+		_, attached := t.World.(worlds.Standing)
 		switch size := cmp.Or(t.Nodes, t.Target.Defaults.Nodes); {
 		case size > 0:
 			sizes = append(sizes, size)

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const (
@@ -77,7 +78,7 @@ func awaitTraffic(ctx context.Context, c cluster.Cluster, nodes []cluster.Node, 
 
 // packetsFrom returns how many packets the nodes have sent to other nodes, or 0 if that is unknown.
 func packetsFrom(ctx context.Context, c cluster.Cluster, nodes []cluster.Node) (packets int64) {
-	metered, ok := cluster.As[cluster.Metered](c)
+	metered, ok := cluster.As[worlds.Metered](c)
 	if !ok || len(nodes) == 0 {
 		return 0
 	}

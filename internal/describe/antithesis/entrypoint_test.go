@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A scriptedWorkload is a cluster whose server n1 keeps sending, and whose workload n2 sends once more after a pause.
@@ -22,8 +23,8 @@ type scriptedWorkload struct {
 
 func (w scriptedWorkload) State(cluster.Node) cluster.State { return w.state }
 
-func (w scriptedWorkload) Activity(context.Context) (cluster.Activity, error) {
-	return cluster.Activity{Links: map[cluster.Link]cluster.Usage{
+func (w scriptedWorkload) Activity(context.Context) (worlds.Activity, error) {
+	return worlds.Activity{Links: map[cluster.Link]worlds.Usage{
 		{From: "n1", To: "n2"}: {Total: time.Since(w.began).Milliseconds()},
 		{From: "n2", To: "n1"}: {Total: w.sent + int64(time.Since(w.began)/w.pause)},
 	}}, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/build/equivalent"
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 // Build returns the target of a valid system.
@@ -33,7 +33,7 @@ func (s System) Build() harness.Target {
 		s.Membership.addTo(&target)
 	}
 	target.World, target.WorldReason = s.chooseWorld()
-	declared := traits.Of(&target)
+	declared := caller.TraitsOf(&target)
 	declared.WorldFollowsFaults = s.Worlds.FollowFaults
 	if s.InstallClients != nil {
 		target.Install = s.InstallClients

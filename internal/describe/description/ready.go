@@ -12,7 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 )
 
 // Readiness says how to find out whether the serving nodes are ready. With the zero value, they are when they listen.
@@ -44,7 +44,7 @@ func (s System) addReadiness(target *harness.Target) {
 	}
 	if s.Readiness.Prepare != nil {
 		target.Prepare = s.Readiness.Prepare
-		traits.Of(target).PrepareChecksReadiness = true
+		caller.TraitsOf(target).PrepareChecksReadiness = true
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // An abridged run has the faults of a case up to some time, but leaves out a random interval before the last of them, and
@@ -18,7 +19,7 @@ func (c *Case) planned() (*history.Run, error) {
 	if !c.Run.Manifest.Replayed {
 		return &history.Run{Manifest: c.Run.Manifest, Events: c.Run.Events}, nil
 	}
-	return history.ReadRun(history.PlanOf(c.Run.Dir))
+	return history.ReadRun(runfiles.PlanOf(c.Run.Dir))
 }
 
 // abridge returns the plan of an abridged run. The last fault is the last that began by the jump. Later ones are

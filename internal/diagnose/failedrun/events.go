@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
@@ -108,14 +109,14 @@ func (c *Case) events(trace inspect.Trace) (events []event) {
 // suspectDelays returns one delay of each site. Those come first that held up an operation of the witness for the longest,
 // or that the most suspect fault interrupted. Those after the time of the harm come last.
 func (c *Case) suspectDelays(delays []inspect.Delay, faults []cause.Fault, harmed time.Duration) []inspect.Delay {
-	moments := xslices.Map(c.Violation.Witness, func(o history.Operation) history.Interval {
-		return history.Interval{From: o.Invoke, To: min(max(o.Complete, o.Invoke), o.Invoke+eventMargin)}
+	moments := xslices.Map(c.Violation.Witness, func(o history.Operation) runfiles.Interval {
+		return runfiles.Interval{From: o.Invoke, To: min(max(o.Complete, o.Invoke), o.Invoke+eventMargin)}
 	})
 	if len(moments) == 0 {
-		moments = append(moments, history.Interval{From: c.At(), To: c.At()})
+		moments = append(moments, runfiles.Interval{From: c.At(), To: c.At()})
 	}
 	if len(faults) > 0 {
-		moments = append(moments, history.Interval{From: faults[0].Begin, To: faults[0].Begin})
+		moments = append(moments, runfiles.Interval{From: faults[0].Begin, To: faults[0].Begin})
 	}
 	distance := func(d inspect.Delay) time.Duration {
 		least := history.Never

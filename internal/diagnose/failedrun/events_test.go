@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
@@ -104,9 +105,9 @@ func TestEventsAreSelectedAndDescribed(t *testing.T) {
 
 	saves := codecoverage.Execution{Place: codecoverage.Place{Package: "example.com/kv", File: "disk.go", Function: "save", Line: 5}}
 	saves.Slots.Add(1)
-	ranked := []history.SuspectLine{{Function: "kv.rare"}, {Function: "kv.save"}}
+	ranked := []runfiles.SuspectLine{{Function: "kv.rare"}, {Function: "kv.save"}}
 	lines := newRanking([]codecoverage.Execution{saves}, ms, time.Second).withEvents(ranked, found.Events)
-	got = xslices.Map(lines, func(l history.SuspectLine) string { return fmt.Sprint(l.Function, ":", l.Line) })
+	got = xslices.Map(lines, func(l runfiles.SuspectLine) string { return fmt.Sprint(l.Function, ":", l.Line) })
 	if diff := cmp.Diff([]string{"kv.save:7", "main.put:2", "kv.rare:0"}, got); diff != "" {
 		t.Errorf("suspect lines (-want +got):\n%s", diff)
 	}

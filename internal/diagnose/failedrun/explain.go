@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
@@ -70,14 +71,14 @@ func (c *Case) Slot() time.Duration { return c.withoutWaits(c.At())/(codecoverag
 //
 // All replays end within the limit, except for the first, which shows how much time the others need. Builds and aging do
 // not count. If the context ends, Explain concludes from what it has.
-func (r *Run) Explain(limit time.Duration) (history.Explanation, error) {
+func (r *Run) Explain(limit time.Duration) (runfiles.Explanation, error) {
 	c, replayers, err := r.inspect()
 	if err != nil {
-		return history.Explanation{}, err
+		return runfiles.Explanation{}, err
 	}
 	x, err := newExplainer(replayers, c, limit)
 	if err != nil {
-		return history.Explanation{}, err
+		return runfiles.Explanation{}, err
 	}
 	defer r.stopReplaysAt(x.end)()
 	var counting time.Duration
@@ -121,27 +122,27 @@ func newExplainer(r *replayers, c *Case, limit time.Duration) (*explainer, error
 
 // explain runs the search, and writes the explanation and its trace to the run directory. It leaves the spare time
 // unused, unless the continuations would then get less than half.
-func (x *explainer) explain(spare time.Duration) (history.Explanation, error) {
+func (x *explainer) explain(spare time.Duration) (runfiles.Explanation, error) {
 	left := time.Until(x.end)
 	x.continueUntil(time.Now().Add(min(max(left/2, 2*x.firstTook), left)))
 	deadline := x.end.Add(-spare - traceReplays*x.replayTime())
 	found, err := x.neededEvents(min(x.limit/causeShare, time.Until(deadline)))
 	if err != nil && x.ctx.Err() == nil {
-		return history.Explanation{}, err
+		return runfiles.Explanation{}, err
 	}
 	x.continueUntil(deadline)
 	x.takeResults(0)
 	if len(x.search.samples) == 0 && x.firstErr != nil {
-		return history.Explanation{}, fmt.Errorf("cannot continue the run: %w", x.firstErr)
+		return runfiles.Explanation{}, fmt.Errorf("cannot continue the run: %w", x.firstErr)
 	}
 	if x.ctx.Err() != nil && !x.outOfTime() {
 		earlier, err := ReadExplanation(x.c.Run.Dir)
 		if len(x.search.samples) == 0 || err == nil && earlier.Unclear == "" { // an interrupted search knows less
-			return history.Explanation{}, x.ctx.Err()
+			return runfiles.Explanation{}, x.ctx.Err()
 		}
 	}
 	e := x.conclude(found)
-	if err := history.WriteJSON(filepath.Join(x.c.Run.Dir, history.ExplanationFile), e); err != nil || !x.fits(x.end) {
+	if err := runfiles.WriteJSON(filepath.Join(x.c.Run.Dir, runfiles.ExplanationFile), e); err != nil || !x.fits(x.end) {
 		return e, err
 	}
 	if _, err := x.trace(x.c, e.Window()...); x.ctx.Err() == nil {
@@ -168,7 +169,7 @@ func (x *explainer) neededEvents(allowed time.Duration) (cause.Cause, error) {
 }
 
 // conclude returns what the continuations and the needed events show.
-func (x *explainer) conclude(found cause.Cause) history.Explanation {
+func (x *explainer) conclude(found cause.Cause) runfiles.Explanation {
 	e := x.search.conclude()
 	e.Version, e.Anomaly = fileversion.Explanation, string(x.c.Violation.Anomaly)
 	if e.Unclear == "" {
@@ -201,8 +202,8 @@ func roundedUp(d time.Duration) string {
 }
 
 // ReadExplanation reads the explanation of a run directory.
-func ReadExplanation(dir string) (e history.Explanation, err error) {
-	err = fileversion.Read(filepath.Join(dir, history.ExplanationFile), fileversion.Explanation, &e)
+func ReadExplanation(dir string) (e runfiles.Explanation, err error) {
+	err = fileversion.Read(filepath.Join(dir, runfiles.ExplanationFile), fileversion.Explanation, &e)
 	return e, err
 }
 
@@ -311,7 +312,7 @@ func (x *explainer) run(next continuation, seed uint64) result {
 		var err error
 		if dir, err = x.pool.TempDir(); err == nil {
 			defer os.RemoveAll(dir) // The pool removes what is left.
-			err = history.WriteRun(dir, abridge(x.planned, next.at, next.end, seed))
+			err = runfiles.WriteRun(dir, abridge(x.planned, next.at, next.end, seed))
 		}
 		if err != nil {
 			return result{err: err}

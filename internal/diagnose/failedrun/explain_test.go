@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
-func explainWith(t *testing.T, limit time.Duration, cost func(kind string) time.Duration) (e history.Explanation, done map[string]int, took time.Duration) {
+func explainWith(t *testing.T, limit time.Duration, cost func(kind string) time.Duration) (e runfiles.Explanation, done map[string]int, took time.Duration) {
 	t.Helper()
 	done, took = runStep(t, cost, func(r *Run) (err error) {
 		e, err = r.Explain(limit)

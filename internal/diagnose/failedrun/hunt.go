@@ -9,8 +9,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
-	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/search/mix"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
@@ -95,7 +95,7 @@ func (r *Run) hunter(replay spec.Trial, keep func(spec.Trial, pool.Outcome)) fun
 			},
 			Done: func(run trialloop.Run) error {
 				outcome := judge(run.Outcome, r.Similar.Only)
-				events, _ := eventfile.Read(filepath.Join(run.Dir, history.NemesisFile)) // A trial that did not begin has none.
+				events, _ := runfiles.EventsIn(filepath.Join(run.Dir, history.NemesisFile)) // A trial that did not begin has none.
 				outcome.Families = xslices.FilterMap(events, func(e history.Event) (string, bool) { return e.Family, e.Type == history.Inject })
 				outcome.Workload = run.Trial.Workload
 				outcome.Release = func(shown bool) {

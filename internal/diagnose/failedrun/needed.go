@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
@@ -66,7 +67,7 @@ func (r *replayers) needed(c *Case, trace inspect.Trace, limit budget) findings 
 			}
 			plans[i].Only = c.selection(events, kept)
 			if plans[i].Only.Losses != nil {
-				plans[i].Spans = []history.Interval{{}} // which makes the callers known
+				plans[i].Spans = []runfiles.Interval{{}} // which makes the callers known
 			}
 			all.Go(func() {
 				failed, checked := r.recurs(c, plans[i])

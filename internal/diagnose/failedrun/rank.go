@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
@@ -111,7 +111,7 @@ func (r *ranking) sharesOf(samples []sample, first, last, end int) []shares {
 // evidence is what a search has found.
 type evidence struct {
 	jump           time.Duration
-	window         history.Interval
+	window         runfiles.Interval
 	near, abridged struct{ passing, failing []sample }
 }
 
@@ -187,7 +187,7 @@ func byFunction(blocks []suspect) (functions []suspect) {
 }
 
 // rank returns the most suspect lines, one of each function.
-func (r *ranking) rank(all evidence) (lines []history.SuspectLine) {
+func (r *ranking) rank(all evidence) (lines []runfiles.SuspectLine) {
 	if len(all.near.passing) == 0 || len(all.near.failing) == 0 {
 		return nil
 	}
@@ -202,7 +202,7 @@ func (r *ranking) rank(all evidence) (lines []history.SuspectLine) {
 		if files[name].generated {
 			continue
 		}
-		lines = append(lines, history.SuspectLine{
+		lines = append(lines, runfiles.SuspectLine{
 			Function: functionName(s.Place), File: path.Join(s.Package, s.File), Line: int(s.Line), Source: files[name].line(int(s.Line)),
 			Node: s.Node, Time: time.Duration(s.slot-1) * r.slot, Failing: rounded(s.failing), Passing: rounded(s.passing), Occasions: s.occasions,
 		})
@@ -216,9 +216,9 @@ func (r *ranking) rank(all evidence) (lines []history.SuspectLine) {
 }
 
 // withEvents puts the lines that the events have affected before the ranked ones.
-func (r *ranking) withEvents(ranked []history.SuspectLine, events []cause.Event) (lines []history.SuspectLine) {
-	add := func(line history.SuspectLine) {
-		if len(lines) < maxLines && !slices.ContainsFunc(lines, func(l history.SuspectLine) bool { return l.Function == line.Function }) {
+func (r *ranking) withEvents(ranked []runfiles.SuspectLine, events []cause.Event) (lines []runfiles.SuspectLine) {
+	add := func(line runfiles.SuspectLine) {
+		if len(lines) < maxLines && !slices.ContainsFunc(lines, func(l runfiles.SuspectLine) bool { return l.Function == line.Function }) {
 			lines = append(lines, line)
 		}
 	}
@@ -237,7 +237,7 @@ func (r *ranking) withEvents(ranked []history.SuspectLine, events []cause.Event)
 }
 
 // lineOf finds the place of a call among the blocks of the original. One in a package that is not measured has no source.
-func (r *ranking) lineOf(call string) (_ history.SuspectLine, found bool) {
+func (r *ranking) lineOf(call string) (_ runfiles.SuspectLine, found bool) {
 	function, file, line := inspect.ParseCall(call)
 	_, name, _ := strings.Cut(function, ".") // the package of a command has two names
 	var block codecoverage.Place
@@ -248,10 +248,10 @@ func (r *ranking) lineOf(call string) (_ history.SuspectLine, found bool) {
 		}
 	}
 	if block.File == "" {
-		return history.SuspectLine{Function: function, File: file, Line: line}, name != ""
+		return runfiles.SuspectLine{Function: function, File: file, Line: line}, name != ""
 	}
 	source := readSource(filepath.Join(block.Dir, file)).line(line)
-	return history.SuspectLine{Function: functionName(block), File: path.Join(block.Package, file), Line: line, Source: source}, true
+	return runfiles.SuspectLine{Function: functionName(block), File: path.Join(block.Package, file), Line: line, Source: source}, true
 }
 
 // functionName returns a name as in a stack trace, such as "wal.(*WAL).Save".

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // A run has the seconds at which each function ran.
@@ -73,7 +74,7 @@ func TestRank(t *testing.T) {
 			}
 			return []sample{{ran: r.compact(timeline(functions), history.Never)}}
 		}
-		all := evidence{jump: jump, window: history.Interval{From: jump - slot, To: jump + slot}}
+		all := evidence{jump: jump, window: runfiles.Interval{From: jump - slot, To: jump + slot}}
 		all.near.failing, all.near.passing = samples(c.failing), samples(c.passing)
 		all.abridged.failing, all.abridged.passing = samples(c.abridgedFailing), samples(c.abridgedPassing)
 		var got []string

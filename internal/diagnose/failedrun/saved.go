@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
@@ -48,7 +48,7 @@ func SaveSeed(dir string, trial spec.Trial) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return err
 	}
-	return history.WriteJSON(filepath.Join(dir, seedFile), savedSeed{fileversion.Seed, trial})
+	return runfiles.WriteJSON(filepath.Join(dir, seedFile), savedSeed{fileversion.Seed, trial})
 }
 
 // SavedTrial returns the trial that found a saved failure, or its replay if only a shrunk run was saved.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 const (
@@ -188,8 +188,8 @@ func partition(samples []sample) (passing, failing []sample) {
 const minSide = 4
 
 // evidence returns what the ranking compares: the abridged runs, and the continuations nearest to the jump of which there are enough.
-func (s *search) evidence(e history.Explanation) evidence {
-	all := evidence{jump: e.After.From, window: history.Interval{From: e.From, To: e.To}}
+func (s *search) evidence(e runfiles.Explanation) evidence {
+	all := evidence{jump: e.After.From, window: runfiles.Interval{From: e.From, To: e.To}}
 	all.abridged.passing, all.abridged.failing = partition(s.abridged)
 	for distance, near := max(s.margin(), 1), &all.near; ; distance *= 2 {
 		near.passing, near.failing = s.sides(e.Before.To, e.After.From, distance)
@@ -199,14 +199,14 @@ func (s *search) evidence(e history.Explanation) evidence {
 	}
 }
 
-func (s *search) count(from, to time.Duration) history.Continuations {
+func (s *search) count(from, to time.Duration) runfiles.Continuations {
 	samples := s.between(from, to)
-	return history.Continuations{From: from, To: to, Runs: len(samples), Failed: countFailed(samples)}
+	return runfiles.Continuations{From: from, To: to, Runs: len(samples), Failed: countFailed(samples)}
 }
 
 // conclude returns what the samples show, without lines.
-func (s *search) conclude() history.Explanation {
-	e := history.Explanation{Length: s.length, Healed: s.method == healing, SameTime: s.method == sameTime}
+func (s *search) conclude() runfiles.Explanation {
+	e := runfiles.Explanation{Length: s.length, Healed: s.method == healing, SameTime: s.method == sameTime}
 	j := locateJump(s.samples, s.end)
 	from, to := j.interval()
 	all, before, after := s.count(0, s.end), s.count(0, from), s.count(to, s.end)
@@ -247,18 +247,18 @@ const (
 )
 
 // setWindow sets the decisive window: the jump, and the slots of the first lines. The jump gets the margin that is left.
-func (s *search) setWindow(e *history.Explanation, lines []history.SuspectLine, slot time.Duration) {
+func (s *search) setWindow(e *runfiles.Explanation, lines []runfiles.SuspectLine, slot time.Duration) {
 	from, to := e.Before.To, e.After.From
-	left, moments := s.share(maxWindowShare)-(to-from), []history.Interval(nil)
+	left, moments := s.share(maxWindowShare)-(to-from), []runfiles.Interval(nil)
 	for _, l := range lines[:min(len(lines), firstLines)] {
-		moment := history.Interval{From: l.Time, To: l.Time + slot}
+		moment := runfiles.Interval{From: l.Time, To: l.Time + slot}
 		if len(moments) < maxMoments && slot <= left && !slices.Contains(moments, moment) {
 			moments, left = append(moments, moment), left-slot
 		}
 	}
 	margin := min(s.margin(), left/2)
 	e.From, e.To, e.Moments = max(from-margin, 0), min(to+margin, s.length), nil
-	slices.SortFunc(moments, func(a, b history.Interval) int { return cmp.Compare(a.From, b.From) })
+	slices.SortFunc(moments, func(a, b runfiles.Interval) int { return cmp.Compare(a.From, b.From) })
 	for _, m := range moments {
 		switch last := len(e.Moments) - 1; {
 		case m.From <= e.To && m.To >= e.From:

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -24,7 +24,7 @@ func violatedIf(failed bool) []time.Duration {
 }
 
 // searchWith runs a search to its end, with a function that returns each continuation's probability of failure.
-func searchWith(seed uint64, probability func(continuation) float64) (history.Explanation, *search) {
+func searchWith(seed uint64, probability func(continuation) float64) (runfiles.Explanation, *search) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	s := &search{length: runLength, end: violatedAt, random: random}
 	for next, needed := s.next(); needed; next, needed = s.next() {
@@ -119,10 +119,10 @@ func TestSearchAdmitsThatThereIsNoJump(t *testing.T) {
 
 func TestWindowHasTheMomentsOfTheFirstLines(t *testing.T) {
 	const jump, slot = 7 * time.Second, 50 * time.Millisecond
-	e, s := history.Explanation{Before: history.Continuations{To: jump}, After: history.Continuations{From: jump}}, &search{length: runLength}
-	var lines []history.SuspectLine
+	e, s := runfiles.Explanation{Before: runfiles.Continuations{To: jump}, After: runfiles.Continuations{From: jump}}, &search{length: runLength}
+	var lines []runfiles.SuspectLine
 	for _, at := range []time.Duration{9 * time.Second, jump, 9*time.Second + slot, 9 * time.Second, time.Second} {
-		lines = append(lines, history.SuspectLine{Time: at})
+		lines = append(lines, runfiles.SuspectLine{Time: at})
 	}
 	s.setWindow(&e, lines, slot)
 	if got, want := fmt.Sprint(e.Window()), "[{6.625s 7.375s} {9s 9.1s}]"; got != want {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
@@ -17,7 +18,7 @@ import (
 func TestSimilarRunsAreCheckedLikeTheReplay(t *testing.T) {
 	r := &Run{Dir: t.TempDir()}
 	r.Similar.Trial = []byte(`{"nemesis": "kill"}`)
-	if err := history.WriteRun(r.Dir, &history.Run{Manifest: history.Manifest{Seed: 1}}); err != nil {
+	if err := runfiles.WriteRun(r.Dir, &history.Run{Manifest: history.Manifest{Seed: 1}}); err != nil {
 		t.Fatal(err)
 	}
 	replay := spec.Trial{Replay: r.Dir, Engine: "porcupine", CheckTime: time.Hour, CheckMemoryMiB: 512}
@@ -50,7 +51,7 @@ func TestRunUsesTheCountsOfItsShrunkRun(t *testing.T) {
 		"bug": {Shrunk: "../small"}, "moved": {Shrunk: "../gone"}, "small": {Replayed: fixcheck.Tally{Failed: 9, Runs: 9}},
 	} {
 		dir := filepath.Join(parent, name)
-		if err := errors.Join(os.Mkdir(dir, 0o700), history.WriteRun(dir, &history.Run{}), record.Write(dir)); err != nil {
+		if err := errors.Join(os.Mkdir(dir, 0o700), runfiles.WriteRun(dir, &history.Run{}), record.Write(dir)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
@@ -29,7 +30,7 @@ const (
 
 // trace replays a simulated case, and adds to its directory the messages and disk operations around the witness and in
 // further spans, the callers of lost writes, and the stacks of nodes that seem to hang.
-func (r *replayers) trace(c *Case, further ...history.Interval) (trace inspect.Trace, _ error) {
+func (r *replayers) trace(c *Case, further ...runfiles.Interval) (trace inspect.Trace, _ error) {
 	outcome, err := r.replayExactly(c, inspect.Plan{Spans: append(c.witnessSpans(), further...), StacksAt: c.stacksTime()})
 	if err != nil {
 		return trace, err
@@ -53,7 +54,7 @@ func (r *replayers) trace(c *Case, further ...history.Interval) (trace inspect.T
 	}
 	saved := trace
 	saved.Injected = inspect.Injected{}
-	errs := []error{history.WriteJSON(filepath.Join(c.Run.Dir, inspect.TraceFile), saved)}
+	errs := []error{runfiles.WriteJSON(filepath.Join(c.Run.Dir, inspect.TraceFile), saved)}
 	found, _ := fs.Glob(os.DirFS(outcome.Dir), history.LogsDir+"/*/"+stacks.File) // the pattern is valid
 	for _, name := range found {
 		errs = append(errs, copyFile(filepath.Join(c.Run.Dir, name), filepath.Join(outcome.Dir, name)))
@@ -96,17 +97,17 @@ func copyFile(to, from string) error {
 }
 
 // witnessSpans returns the times around the last operations of the witness.
-func (c *Case) witnessSpans() (spans []history.Interval) {
+func (c *Case) witnessSpans() (spans []runfiles.Interval) {
 	witness := c.Violation.Witness
 	for _, o := range witness[max(len(witness)-maxTracedOperations, 0):] {
 		end := o.Complete
 		if o.Outcome == history.Info {
 			end = o.Invoke + eventMargin
 		}
-		spans = append(spans, history.Interval{From: o.Invoke - witnessMargin, To: end + witnessMargin})
+		spans = append(spans, runfiles.Interval{From: o.Invoke - witnessMargin, To: end + witnessMargin})
 	}
 	if len(spans) == 0 {
-		return []history.Interval{{From: c.At() - eventMargin, To: c.At()}}
+		return []runfiles.Interval{{From: c.At() - eventMargin, To: c.At()}}
 	}
 	return spans
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/node/aging"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
@@ -82,8 +83,8 @@ func runStep(t *testing.T, cost func(kind string) time.Duration, step func(*Run)
 	}
 	w := &fakeWorkers{dir: t.TempDir(), cost: cost, done: map[string]int{}}
 	for _, err := range []error{
-		history.WriteRun(recorded.Dir, recorded), history.WriteRun(w.dir, recorded),
-		history.WriteJSON(filepath.Join(w.dir, inspect.TraceFile), inspect.Trace{Version: fileversion.Trace}),
+		runfiles.WriteRun(recorded.Dir, recorded), runfiles.WriteRun(w.dir, recorded),
+		runfiles.WriteJSON(filepath.Join(w.dir, inspect.TraceFile), inspect.Trace{Version: fileversion.Trace}),
 	} {
 		if err != nil {
 			t.Fatal(err)

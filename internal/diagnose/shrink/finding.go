@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/settle"
 	"github.com/rashomon-io/rashomon/internal/worker"
@@ -75,7 +76,7 @@ func readRun(dir string) (*history.Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	run, err := history.ReadRun(history.PlanOf(path))
+	run, err := history.ReadRun(runfiles.PlanOf(path))
 	if err == nil && run.Dir != path && !run.Manifest.Replayed { // the plan has faults, but no operations
 		run, err = history.ReadRun(path)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/trial/settle"
@@ -89,7 +90,7 @@ func (r Result) Recurrence() string {
 func (r Result) WritePlan(dir string) error {
 	plan := *r.plan
 	plan.Manifest.TestFlags, plan.Manifest.Source.Test.LDFlags, plan.Manifest.Command = nil, "", ""
-	if err := history.WriteRun(dir, &plan); err != nil {
+	if err := runfiles.WriteRun(dir, &plan); err != nil {
 		return err
 	}
 	similar, err := fixcheck.Read(r.Run.Dir)
@@ -232,7 +233,7 @@ func (s *session) violates(ctx context.Context, candidate *history.Run) bool {
 	dir, err := s.pool.TempDir()
 	if err == nil {
 		defer os.RemoveAll(dir)
-		err = history.WriteRun(dir, &attempt)
+		err = runfiles.WriteRun(dir, &attempt)
 	}
 	if err != nil {
 		return s.record(candidate, pool.Outcome{Err: err})
@@ -291,12 +292,12 @@ func (s *session) violationOf(best *history.Run) (anomaly.Violation, bool) {
 
 // explainedMoments returns the jump and the other moments of a run's explanation, if it has one.
 func explainedMoments(dir string) []time.Duration {
-	var e history.Explanation
-	err := fileversion.Read(filepath.Join(dir, history.ExplanationFile), fileversion.Explanation, &e)
+	var e runfiles.Explanation
+	err := fileversion.Read(filepath.Join(dir, runfiles.ExplanationFile), fileversion.Explanation, &e)
 	if err != nil || e.Unclear != "" { // the search does without them
 		return nil
 	}
-	return append(xslices.Map(e.Moments, func(i history.Interval) time.Duration { return i.From }), e.After.From)
+	return append(xslices.Map(e.Moments, func(i runfiles.Interval) time.Duration { return i.From }), e.After.From)
 }
 
 // cannotRun reports whether so many attempts have ended without any verdict that more are useless.
@@ -329,7 +330,7 @@ func (s *session) failure(ctx context.Context) error {
 // save copies the best candidate's run to a new directory and writes its report.
 func (s *session) save(result *Result, options Options) error {
 	from, outcome := s.finding.Run.Manifest, s.outcomes[s.best]
-	dir, err := history.CreateRunDir(cmp.Or(options.Parent, "runs"), from.System()+"-"+from.Workload+"-shrunk", time.Now())
+	dir, err := runfiles.CreateDir(cmp.Or(options.Parent, "runs"), from.System()+"-"+from.Workload+"-shrunk", time.Now())
 	if err != nil {
 		return err
 	}
@@ -349,9 +350,9 @@ func (s *session) save(result *Result, options Options) error {
 	result.Run, result.Check, result.To, result.plan = run, outcome.Result, SizeOf(run), &plan
 	result.Violation, _ = s.finding.in(outcome.Result)
 	if plan.Manifest.Replayed {
-		err = history.WriteRun(filepath.Join(dir, history.PlanDir), &plan)
+		err = runfiles.WriteRun(filepath.Join(dir, runfiles.PlanDir), &plan)
 	}
-	return errors.Join(err, history.WriteManifest(dir, run.Manifest), runreport.WriteRun(run, outcome.Result))
+	return errors.Join(err, runfiles.WriteManifest(dir, run.Manifest), runreport.WriteRun(run, outcome.Result))
 }
 
 // confirm replays the saved run while there is time, and counts how often the violation recurs.

@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/trial/settle"
 )
 
@@ -310,7 +311,7 @@ func (s *search) gentler() {
 		fault := injection(run, number)
 		if fault.Of().Cuts {
 			s.takeOne(withFault(run, number, func(e *history.Event) {
-				e.Family, e.Mode, e.Condition = history.FamilyLatency.Name, "", &history.Condition{Delay: late}
+				e.Family, e.Mode, e.Condition = family.Latency.Name, "", &history.Condition{Delay: late}
 			}))
 			run = s.best
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // recorded is a run of 20 s with 300 operations of 15 clients, and 10 faults: each cuts one
@@ -94,7 +95,7 @@ func TestWhatMattersIsLeft(t *testing.T) {
 		t.Errorf("%d tries", tries)
 	}
 	dir := t.TempDir()
-	if err := history.WriteRun(dir, small); err != nil {
+	if err := runfiles.WriteRun(dir, small); err != nil {
 		t.Fatal(err)
 	}
 	if again, err := history.ReadRun(dir); err != nil || len(again.History.Operations) != 2 || !again.Manifest.Replayed {

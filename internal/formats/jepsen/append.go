@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -41,7 +42,7 @@ func resolveAppends(calls []call) error {
 	for i := range calls {
 		c := &calls[i]
 		if err := textsOf(c.key.String()).add(c); err != nil {
-			return &history.LineError{Line: c.line, Err: err}
+			return &textfile.LineError{Line: c.line, Err: err}
 		}
 	}
 	for _, k := range keys {
@@ -152,7 +153,7 @@ func (k *texts) unambiguous() error {
 	for i := 1; i < len(k.pieces); i++ {
 		if before, piece := k.pieces[i-1], k.pieces[i]; strings.HasPrefix(piece, before) {
 			long := append(k.appends[piece], k.puts[piece]...)[0]
-			return &history.LineError{Line: long.line, Err: fmt.Errorf("%.40q begins with %.40q, so reads do not determine the order of appends; no written string may be a prefix of another", piece, before)}
+			return &textfile.LineError{Line: long.line, Err: fmt.Errorf("%.40q begins with %.40q, so reads do not determine the order of appends; no written string may be a prefix of another", piece, before)}
 		}
 	}
 	return nil
@@ -214,7 +215,7 @@ func (k *texts) creator(s *state) (*call, error) {
 	}
 	if len(candidates) > 1 {
 		slices.SortFunc(candidates, func(a, b *call) int { return cmp.Compare(a.line, b.line) })
-		return nil, &history.LineError{Line: candidates[1].line, Err: fmt.Errorf("%.40q was also written on line %d, so a :get of %.40q could have seen either write; use unique values", s.piece, candidates[0].line, s.before+s.piece)}
+		return nil, &textfile.LineError{Line: candidates[1].line, Err: fmt.Errorf("%.40q was also written on line %d, so a :get of %.40q could have seen either write; use unique values", s.piece, candidates[0].line, s.before+s.piece)}
 	}
 	return creator, nil
 }

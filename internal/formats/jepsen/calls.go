@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -82,7 +83,7 @@ func (d *callReader) read(c *call, r *record) error {
 	case c.key.kind <= null:
 		c.key = *key
 	case !equal(key, &c.key):
-		return &history.LineError{Line: c.completed, Err: fmt.Errorf("p%d completes :%s with :key %.40s, but invoked it with :key %.40s on line %d", c.process, clip(c.f), *key, c.key, c.line)}
+		return &textfile.LineError{Line: c.completed, Err: fmt.Errorf("p%d completes :%s with :key %.40s, but invoked it with :key %.40s on line %d", c.process, clip(c.f), *key, c.key, c.line)}
 	}
 	return nil
 }

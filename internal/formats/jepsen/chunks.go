@@ -9,7 +9,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // chunkSize is how many bytes one goroutine parses at a time.
@@ -91,7 +91,7 @@ func readChunks(in io.Reader, f format, size int, use func(b *batch, linesBefore
 		}
 		if used == started {
 			if source.err != nil {
-				return &history.LineError{Line: joined.lines + 1, Err: source.err}
+				return &textfile.LineError{Line: joined.lines + 1, Err: source.err}
 			}
 			return nil
 		}
@@ -151,14 +151,14 @@ func (j *joiner) add(b *batch) error {
 	if err := j.use(b, j.lines); err != nil {
 		return err
 	}
-	if inLine := (*history.LineError)(nil); errors.As(b.err, &inLine) {
-		return &history.LineError{Line: j.lines + inLine.Line, Err: inLine.Err}
+	if inLine := (*textfile.LineError)(nil); errors.As(b.err, &inLine) {
+		return &textfile.LineError{Line: j.lines + inLine.Line, Err: inLine.Err}
 	}
 	j.lines += b.lines
 	j.carry.text = append(j.carry.text[:0], b.text[b.used:]...)
 	j.retry = min(2*len(j.carry.text), sizeLimit+1)
 	if len(j.carry.text) > sizeLimit {
-		return &history.LineError{Line: j.lines + 1, Err: fmt.Errorf("an operation is longer than %d MiB", sizeLimit>>20)}
+		return &textfile.LineError{Line: j.lines + 1, Err: fmt.Errorf("an operation is longer than %d MiB", sizeLimit>>20)}
 	}
 	return nil
 }

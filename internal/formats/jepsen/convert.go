@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // packAbove is the number of operations above which Options.Pack applies.
@@ -363,7 +364,7 @@ func (c *conversion) intern(text string) string {
 // operation appends what a call did; several operations if it drained a queue.
 func (c *conversion) operation(to []history.Operation, call *call) ([]history.Operation, error) {
 	fault := func(line int, err error) error {
-		return &history.LineError{Line: line, Err: fmt.Errorf("p%d's :%s %w", call.process, clip(call.f), err)}
+		return &textfile.LineError{Line: line, Err: fmt.Errorf("p%d's :%s %w", call.process, clip(call.f), err)}
 	}
 	f, known := c.functions[call.f]
 	if call.f == "drain" && c.functions["dequeue"].kind != "" {
@@ -375,7 +376,7 @@ func (c *conversion) operation(to []history.Operation, call *call) ([]history.Op
 	}
 	if !known {
 		names := strings.Join(slices.Sorted(maps.Keys(c.functions)), ", :")
-		return nil, &history.LineError{Line: call.line, Err: fmt.Errorf("unknown :f :%s (this model supports :%s); try a different --model", clip(call.f), names)}
+		return nil, &textfile.LineError{Line: call.line, Err: fmt.Errorf("unknown :f :%s (this model supports :%s); try a different --model", clip(call.f), names)}
 	}
 	key, err := c.key(call.key)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -124,7 +125,7 @@ func FuzzRead(f *testing.F) {
 		}
 		var jsonl, again bytes.Buffer
 		run := &history.Run{History: made.History, Events: made.Events}
-		if err := history.WriteHistory(&jsonl, made.History); err != nil {
+		if err := runfiles.WriteHistory(&jsonl, made.History); err != nil {
 			t.Fatalf("not a history: %v", err)
 		}
 		if err := Write(&again, run); err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // isIndependent decides whether values are [key value] tuples.
@@ -119,7 +120,7 @@ func (c *call) splitTuple() error {
 		}
 	}
 	if !ok {
-		return &history.LineError{Line: c.line, Err: fmt.Errorf(":value %.60s is not a [key value] tuple", c.input)}
+		return &textfile.LineError{Line: c.line, Err: fmt.Errorf(":value %.60s is not a [key value] tuple", c.input)}
 	}
 	c.key, c.input = key, value
 	key, value, ok = c.tuple(c.output)
@@ -127,7 +128,7 @@ func (c *call) splitTuple() error {
 	case ok && equal(&key, &c.key):
 		c.output = value
 	case c.outcome == history.OK:
-		return &history.LineError{Line: c.completed, Err: fmt.Errorf("p%d completes :%s on key %.40s with %.60s; want a [key value] tuple for that key", c.process, clip(c.f), c.key, c.output)}
+		return &textfile.LineError{Line: c.completed, Err: fmt.Errorf("p%d completes :%s on key %.40s with %.60s; want a [key value] tuple for that key", c.process, clip(c.f), c.key, c.output)}
 	default:
 		c.output = datum{}
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // mapFormat is history.edn, or the same in JSON.
@@ -64,10 +64,10 @@ func (b *batch) parseMaps() {
 
 // at adds the line to an error that names none.
 func at(line int, err error) error {
-	if errors.As(err, new(*history.LineError)) {
+	if errors.As(err, new(*textfile.LineError)) {
 		return err
 	}
-	return &history.LineError{Line: line, Err: err}
+	return &textfile.LineError{Line: line, Err: err}
 }
 
 // A reading is the state of the parser within one operation.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // A nemesis makes events of what Jepsen's nemeses did. Each action is told
@@ -60,7 +61,7 @@ func (n *nemesis) understand(e event) (did action, known bool) {
 			return did, true
 		}
 	}
-	kill, partition := history.FamilyKill.Name, history.FamilyPartition.Name
+	kill, partition := family.Kill.Name, family.Partition.Name
 	_, killed := n.open[kill]
 	switch {
 	case e.f == "start" && killed: // nodes, and not a fault

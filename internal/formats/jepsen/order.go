@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 const latest = 1 << 62 // nanoseconds; no run is longer
@@ -161,7 +162,7 @@ func (p *pairing) chooseOrder() (byTime bool, note string, err error) {
 	case !d.unsortable && (d.impossible != 0 || d.overtaken || p.unindexed && d.step > d.span/10):
 		return true, fmt.Sprintf(":time goes back on line %d, as in logs that were joined client by client. Events were ordered by :time, which assumes that all clients used one clock.", d.line), nil
 	case d.impossible != 0 && p.unindexed:
-		return false, "", &history.LineError{Line: d.impossible, Err: fmt.Errorf(
+		return false, "", &textfile.LineError{Line: d.impossible, Err: fmt.Errorf(
 			":time contradicts the order of lines (it first goes back on line %d), so the order of events is unknown; sort the lines by :time if all clients used one clock, or remove :time if the lines are in order", d.line)}
 	case d.impossible != 0 || p.unindexed:
 		return false, fmt.Sprintf(":time goes back on line %d. Events were taken in the order of their lines.", d.line), nil

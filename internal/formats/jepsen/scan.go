@@ -10,7 +10,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 // A scanner reads EDN (github.com/edn-format/edn), and what Clojure's printer
@@ -49,7 +49,7 @@ func parseValue(text string) (datum, error) {
 }
 
 func (s *scanner) fault(format string, args ...any) error {
-	return &history.LineError{Line: s.line, Err: fmt.Errorf(format, args...)}
+	return &textfile.LineError{Line: s.line, Err: fmt.Errorf(format, args...)}
 }
 
 func isSpace(c byte) bool { return c <= ' ' || c == ',' }

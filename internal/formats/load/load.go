@@ -20,6 +20,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/formats/jepsen"
 	"github.com/rashomon-io/rashomon/internal/formats/plume"
 )
@@ -78,7 +79,7 @@ func Path(path string, o Options) (Result, error) {
 		if n, _ := file.ReadAt(start, 0); isRashomon(start[:n]) {
 			h, err := own.ReadHistory(file)
 			if err != nil {
-				return Result{}, history.InFile(path, err)
+				return Result{}, textfile.InFile(path, err)
 			}
 			return Result{Run: &history.Run{Manifest: history.Manifest{Target: path}, History: h}, Format: Rashomon}, nil
 		}
@@ -118,7 +119,7 @@ func (e missingError) Error() string {
 func Read(r io.Reader, name string, o Options) (Result, error) {
 	text, err := decode(r)
 	if err != nil {
-		return Result{}, history.InFile(name, err)
+		return Result{}, textfile.InFile(name, err)
 	}
 	result, err := parse(text, o)
 	// A parser may take damaged input for a syntax error, or for the end of the history.
@@ -129,7 +130,7 @@ func Read(r io.Reader, name string, o Options) (Result, error) {
 		return Result{}, fmt.Errorf("%s %w", name, err)
 	}
 	if err != nil {
-		return Result{}, history.InFile(name, err)
+		return Result{}, textfile.InFile(name, err)
 	}
 	result.Run.Manifest.Target = name
 	return result, nil
@@ -229,7 +230,7 @@ func directory(dir string, o Options) (Result, error) {
 		}
 	}
 	if err := o.onlyJepsen(); err != nil {
-		return Result{}, history.InFile(dir, err)
+		return Result{}, textfile.InFile(dir, err)
 	}
 	run, err := history.ReadOptions{MemoryBytes: o.MemoryBytes, Pack: o.Pack}.ReadRun(dir)
 	if err != nil {

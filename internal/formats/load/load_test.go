@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/formats/load"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 const header = `{"rashomon":"history","version":2}` + "\n"
@@ -121,7 +122,7 @@ func TestStoreDirectory(t *testing.T) {
 func TestMemoryLimit(t *testing.T) {
 	dir := t.TempDir()
 	path, text := filepath.Join(dir, history.HistoryFile), header+writes(5000)
-	if err := errors.Join(os.WriteFile(path, []byte(text), 0o666), history.WriteManifest(dir, history.Manifest{})); err != nil {
+	if err := errors.Join(os.WriteFile(path, []byte(text), 0o666), runfiles.WriteManifest(dir, history.Manifest{})); err != nil {
 		t.Fatal(err)
 	}
 	for _, path := range []string{path, dir} {

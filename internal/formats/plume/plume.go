@@ -23,6 +23,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/textfile"
 )
 
 const aborted = -1
@@ -111,7 +112,7 @@ func Read(r io.Reader, memoryBytes uint64) (history.History, error) {
 }
 
 func errorAt(line int, format string, args ...any) error {
-	return &history.LineError{Line: line, Err: fmt.Errorf(format, args...)}
+	return &textfile.LineError{Line: line, Err: fmt.Errorf(format, args...)}
 }
 
 // add appends a step to its transaction.
@@ -172,7 +173,7 @@ func (t *transaction) convert() error {
 		return nil
 	}
 	if err := t.value.UnmarshalJSON(append(t.text, ']')); err != nil {
-		return &history.LineError{Line: t.line, Err: err}
+		return &textfile.LineError{Line: t.line, Err: err}
 	}
 	t.text = nil
 	return nil

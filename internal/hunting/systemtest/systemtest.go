@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
-	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 )
 
@@ -25,7 +25,7 @@ func Advice(claim history.Claim, result checker.Result) (rows []summary.Row) {
 	if failed && result.Shows(anomaly.NoFailover) {
 		add("to wait longer for a failover, set System.Timeouts.Failover (the flag --failover-timeout)")
 	}
-	advisesWaiting := func(v anomaly.Violation) bool { return phrases.AdvisesWaiting(v.Sentence) }
+	advisesWaiting := func(v anomaly.Violation) bool { return marks.AdvisesWaiting(v.Sentence) }
 	if result.Statistics.Settling < 0 && (undecided || failed && slices.ContainsFunc(result.Foremost(claim), advisesWaiting)) {
 		add("to wait longer for the replicas, set System.Timeouts.Settle (the flag --settle-timeout)")
 	}

@@ -11,8 +11,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/node/codecoverage"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // A Plan says how a replay differs from the original. Its times are since the run began. The zero Plan changes nothing.
@@ -33,7 +33,7 @@ type Plan struct {
 	// Only leaves out some of what the original injected.
 	Only Selection `json:"only,omitzero"`
 	// Spans are the times whose messages and disk operations go into the Trace.
-	Spans []history.Interval `json:"spans,omitempty"`
+	Spans []runfiles.Interval `json:"spans,omitempty"`
 	// StacksAt, if positive, is when the stacks of the nodes' goroutines are saved.
 	StacksAt time.Duration `json:"stacks_at,omitempty"`
 	// Census has ascending times at which each node that is a Go package adds its stacks and descriptors to a file; see package census.

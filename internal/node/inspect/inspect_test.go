@@ -13,7 +13,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 func TestSourceChangesOnlyAtTheBranch(t *testing.T) {
@@ -44,7 +44,7 @@ func TestSourceChangesOnlyAtTheBranch(t *testing.T) {
 func record(t *testing.T, use func(there, back *Stream)) (trace Trace) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := NewSession(&Plan{Spans: []history.Interval{{From: time.Second, To: 2 * time.Second}}})
+		s := NewSession(&Plan{Spans: []runfiles.Interval{{From: time.Second, To: 2 * time.Second}}})
 		s.Begin()
 		there, back := s.Connect("a", "b")
 		for _, stream := range []*Stream{there, back} {

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // TraceFile is the name of the Trace in a run directory.
@@ -25,10 +25,10 @@ const maxTraced = 20_000
 
 // A Trace has what a replay has seen beyond the original run.
 type Trace struct {
-	Version  int                `json:"version"`
-	Spans    []history.Interval `json:"spans"`
-	Messages []Message          `json:"messages"`
-	Disk     []DiskOperation    `json:"disk"`
+	Version  int                 `json:"version"`
+	Spans    []runfiles.Interval `json:"spans"`
+	Messages []Message           `json:"messages"`
+	Disk     []DiskOperation     `json:"disk"`
 	// Omitted is set if the spans had more of either than a trace can hold.
 	Omitted bool `json:"omitted,omitempty"`
 	// Lost has history.Activity.Lost by the number of the fault, with the calls that made the changes.
@@ -83,7 +83,7 @@ func (s *Session) Traces() bool { return s != nil && len(s.plan.Spans) > 0 }
 
 // overlaps reports whether an interval of virtual time touches one of the spans.
 func (s *Session) overlaps(from, to int64) bool {
-	return s.origin != 0 && slices.ContainsFunc(s.plan.Spans, func(span history.Interval) bool {
+	return s.origin != 0 && slices.ContainsFunc(s.plan.Spans, func(span runfiles.Interval) bool {
 		return from <= s.origin+int64(span.To) && to >= s.origin+int64(span.From)
 	})
 }
@@ -264,7 +264,7 @@ func (s *Session) Save(dir string) (err error) {
 			trace.Messages = append(trace.Messages, *m)
 		}
 	}
-	return errors.Join(err, history.WriteJSON(filepath.Join(dir, TraceFile), trace))
+	return errors.Join(err, runfiles.WriteJSON(filepath.Join(dir, TraceFile), trace))
 }
 
 // ReadTrace reads the trace of a run directory.

@@ -8,6 +8,7 @@ import (
 	"runtime"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // The names of the worlds that [Platform.Choose] uses as defaults.
@@ -62,9 +63,9 @@ func (p Platform) Choose(t Target, asked string) (world, reason string, err erro
 	case world == "":
 	case world == t.Own:
 		return world, "", nil
-	case t.ImageOnly && !cluster.Contained(world) && world != Sim:
+	case t.ImageOnly && !worlds.Contained(world) && world != Sim:
 		return "", "", fmt.Errorf("--world %s: %s runs only in containers; use --world docker or sim, or omit the flag", world, t.Name)
-	case t.Package && cluster.Contained(world) && world != Docker:
+	case t.Package && worlds.Contained(world) && world != Docker:
 		return "", "", fmt.Errorf("--world %s: %s is built from a Go package, which cannot run in a pod; use --world sim, process, netns or docker", world, t.Name)
 	default:
 		return world, "", nil
@@ -102,7 +103,7 @@ func (p Platform) inRealTime(t Target) (world, need string) {
 
 // A describer is a world that has a description of the nodes.
 type describer interface {
-	Simulated(cluster.Deterministic) cluster.World
+	Simulated(worlds.Deterministic) cluster.World
 }
 
 // DescribesNodes reports whether a world has a description of the nodes, without which only the simulation can run them.
@@ -113,9 +114,9 @@ func DescribesNodes(world cluster.World) bool {
 
 // Simulation returns the world that simulates a target whose own world, which may be nil, is own. That is the simulation
 // itself, unless own has a description of the nodes.
-func Simulation(own cluster.World, simulation cluster.Virtual) cluster.World {
+func Simulation(own cluster.World, simulation worlds.Virtual) cluster.World {
 	described, describes := own.(describer)
-	if deterministic, ok := simulation.(cluster.Deterministic); ok && describes {
+	if deterministic, ok := simulation.(worlds.Deterministic); ok && describes {
 		return described.Simulated(deterministic)
 	}
 	return simulation

@@ -11,7 +11,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -60,7 +59,7 @@ func persistenceAdvice(run *history.Run, v anomaly.Violation) string {
 		if known && !slices.Contains(replayed.Faults, f.Fault) {
 			continue
 		}
-		restarted := rowof.Family(f.Of()).Restarts() && slices.ContainsFunc(f.Nodes, t.IsDependency)
+		restarted := marks.RowOf(f.Of()).Restarts() && slices.ContainsFunc(f.Nodes, t.IsDependency)
 		if restarted && first < f.End && f.End < last {
 			return fmt.Sprintf("the dependency %s restarted at %s, between these operations; if it stores this data, check that it persists it in the node's data directory or a volume",
 				cmp.Or(f.Role, f.Nodes[0]), incident.Seconds(f.Begin))

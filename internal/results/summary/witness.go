@@ -14,7 +14,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
-	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -78,7 +77,7 @@ func Call(o history.Operation, about []int64) string {
 	if text, ok := kvop.Describe(&o); ok {
 		return oneline.Escape(text, 300)
 	}
-	if phrases.IsDescription(string(o.Kind)) {
+	if marks.IsDescription(string(o.Kind)) {
 		return string(o.Kind)
 	}
 	var arguments []string

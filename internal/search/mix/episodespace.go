@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
@@ -127,7 +127,7 @@ func familyOfSecond(with string) string {
 func (m *Mix) rowOf(name string) *family.Row {
 	for _, custom := range m.families {
 		if custom.Name == name {
-			return rowof.Custom(custom.Family)
+			return marks.CustomRow(custom.Family)
 		}
 	}
 	return family.Named(name)

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/nemesis"
@@ -197,7 +198,7 @@ func TestUnreachableFaultsBecomeRare(t *testing.T) {
 	testtier.Full(t, "plans many trials")
 	dir := t.TempDir()
 	result := checker.Result{Coverage: []counts.Coverage{{Name: "clock", Faults: 1, Reach: counts.Unreachable}}}
-	if err := history.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {
+	if err := runfiles.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {
 		t.Fatal(err)
 	}
 	usual := strings.Count(flagsOf(drawAll(t, raftConfig(), 2000, 1, nil)), "clock")

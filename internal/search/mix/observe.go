@@ -12,12 +12,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/search/triggers"
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
 )
@@ -47,7 +47,7 @@ func observe(runDir string) (seen observation) {
 	}
 	_ = textfile.ReadJSON(filepath.Join(runDir, history.ResultFile), &seen.Result)
 	run := &history.Run{}
-	run.Events, _ = eventfile.Read(filepath.Join(runDir, history.NemesisFile))
+	run.Events, _ = runfiles.EventsIn(filepath.Join(runDir, history.NemesisFile))
 	run.Manifest, _ = history.ReadManifest(runDir)
 	lines := triggers.Read(runDir)
 	began := wallStart(run.Events)

@@ -6,12 +6,12 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
 	"github.com/rashomon-io/rashomon/internal/fault/requested"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -47,7 +47,7 @@ func requestedFaults(c Config, fixed spec.Trial) (r request) {
 	if !ok || hasFixedTiming(fixed) || schedule.Requested().Timed {
 		return r
 	}
-	_, virtual := cmp.Or(c.Trial.World, c.Trial.Target.World).(cluster.Virtual)
+	_, virtual := cmp.Or(c.Trial.World, c.Trial.Target.World).(worlds.Virtual)
 	r.asked = schedule.Fit(c.Trial.Target, virtual).(nemesis.Schedule).Requested()
 	r.words = xslices.Map(r.asked.Words, asWritten)
 	if schedule.Overlap && len(r.words) > 0 {

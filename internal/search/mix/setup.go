@@ -5,11 +5,11 @@ import (
 	"context"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // New returns the mix of a hunt.
@@ -25,8 +25,8 @@ func New(ctx context.Context, c Config) *Mix {
 		return m
 	}
 	c.Trial.World = cmp.Or(c.Trial.World, m.target.World)
-	_, m.virtual = c.Trial.World.(cluster.Virtual)
-	_, m.attached = c.Trial.World.(cluster.Standing)
+	_, m.virtual = c.Trial.World.(worlds.Virtual)
+	_, m.attached = c.Trial.World.(worlds.Standing)
 	m.setFixedFields(c)
 	size := m.setClusterSizes(ctx, c)
 	m.setWorkloads(ctx, c)
@@ -56,7 +56,7 @@ func (m *Mix) setFixedFields(c Config) {
 // set, or 0.
 func (m *Mix) setClusterSizes(ctx context.Context, c Config) (size int) {
 	size = cmp.Or(m.fixed.Nodes, len(m.target.Services.Names))
-	if attached, ok := c.Trial.World.(cluster.Standing); ok {
+	if attached, ok := c.Trial.World.(worlds.Standing); ok {
 		size = cmp.Or(m.fixed.Nodes, attached.Size())
 	}
 	if size == 0 && len(m.target.Roles) == 0 {

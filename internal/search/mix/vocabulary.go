@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -89,7 +90,7 @@ func newVocabulary(ctx context.Context, c Config, size int) vocabulary {
 		livenessNodes = 2  // A check needs a node to leave out.
 	)
 	target := c.Trial.Target
-	_, virtual := c.Trial.World.(cluster.Virtual)
+	_, virtual := c.Trial.World.(worlds.Virtual)
 	filter := newWordFilter(c, size)
 	supported := func(words ...[]option[fault]) []option[word] {
 		return filter.supported(ctx, slices.Concat(words...), faulttext.Trigger{})

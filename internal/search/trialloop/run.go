@@ -10,11 +10,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/internal/worker/testlog"
@@ -67,7 +67,7 @@ func (r Run) Finished() bool {
 	if r.Err == nil {
 		return true
 	}
-	events, _ := eventfile.Read(filepath.Join(r.Dir, history.NemesisFile)) // A trial that did not begin has none.
+	events, _ := runfiles.EventsIn(filepath.Join(r.Dir, history.NemesisFile)) // A trial that did not begin has none.
 	return summary.Finished(&history.Run{Events: events})
 }
 

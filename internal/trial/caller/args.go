@@ -23,7 +23,7 @@ type Args struct {
 	// Cutoff, if not zero, is when the test that has started this worker will interrupt it.
 	Cutoff time.Time
 
-	// Pack lets the trial read a large history of registers as history.ReadPackedRun does, in a tenth of the
+	// Pack lets the trial read a large history of registers with history.ReadOptions.Pack, in a tenth of the
 	// memory. The workload's Check and the caller must then use History.Each and Run.StepsOf.
 	Pack bool
 

@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -83,7 +83,7 @@ func (s *scene) destroysElsewhere(f Fault) bool {
 	return f.damages() && s.findsUpdate(f) && s.leaders.at(f.Begin-1).leader == "" && s.leavesTrace(f, f.Nodes)
 }
 
-func (f Fault) damages() bool { return len(f.Lost) > 0 || rowof.Family(f.Of()).LosesSyncedData() }
+func (f Fault) damages() bool { return len(f.Lost) > 0 || marks.RowOf(f.Of()).LosesSyncedData() }
 
 // findsUpdate reports whether a fault came while the update can have been lost.
 func (s *scene) findsUpdate(f Fault) bool {
@@ -215,7 +215,7 @@ func (s *scene) newTerm() (_ term, isNew bool) {
 // causesElection reports whether a fault has removed the leader whose successor had just been elected at the time of the answer.
 func (s *scene) causesElection(f Fault) bool {
 	term, isNew := s.newTerm()
-	removes := takesAway(f.Incident) && slices.Contains(f.Nodes, term.previous) || rowof.Family(f.Of()).MovesLeader
+	removes := takesAway(f.Incident) && slices.Contains(f.Nodes, term.previous) || marks.RowOf(f.Of()).MovesLeader
 	return isNew && removes && f.overlaps(term.earliest-lingering, term.latest)
 }
 

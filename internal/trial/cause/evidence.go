@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/cue"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/episode"
 )
@@ -159,7 +159,7 @@ func (s *scene) fitToOutage(f Fault) fit {
 		return unrelated
 	}
 	switch {
-	case rowof.Family(f.Of()).OnlyDelays || f.End < s.since:
+	case marks.RowOf(f.Of()).OnlyDelays || f.End < s.since:
 		return possible
 	case s.nodes == nil || hits(f.Incident, s.nodes...):
 		return specific

@@ -7,7 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/cue"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -93,7 +93,7 @@ func successionSeen(seen []sighting, faults []incident.Incident) (terms successi
 func threatsTo(leader sighting, until time.Duration, faults []incident.Incident) []incident.Incident {
 	return xslices.Filter(faults, func(f incident.Incident) bool {
 		removes := takesAway(f) && hits(f, leader.node)
-		return leader.at <= f.Begin && f.Begin < until && (removes || rowof.Family(f.Of()).MovesLeader)
+		return leader.at <= f.Begin && f.Begin < until && (removes || marks.RowOf(f.Of()).MovesLeader)
 	})
 }
 

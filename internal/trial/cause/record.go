@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // File is the name of the Record in a run directory.
@@ -79,5 +79,5 @@ func (c Cause) Save(dir string) error {
 		return err
 	}
 	others := slices.DeleteFunc(r.Causes, func(other Cause) bool { return other.Anomaly == c.Anomaly && other.Time == c.Time })
-	return history.WriteJSON(path, Record{fileversion.Cause, append(others, c)})
+	return runfiles.WriteJSON(path, Record{fileversion.Cause, append(others, c)})
 }

@@ -14,8 +14,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // Manifest returns the manifest of a run. It returns false unless the run's seed has determined it, and its events
@@ -28,7 +28,7 @@ func Manifest(dir string) (history.Manifest, bool) {
 	if unfinished := m.Request.Events == ""; unfinished {
 		return m, true
 	}
-	events, err := eventfile.Read(filepath.Join(dir, history.NemesisFile))
+	events, err := runfiles.EventsIn(filepath.Join(dir, history.NemesisFile))
 	return m, err == nil && m.Request.Events == Digest(events)
 }
 

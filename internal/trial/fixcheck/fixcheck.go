@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // File is the name of the [Record] in a run directory or a saved failure.
@@ -62,7 +63,7 @@ type Record struct {
 // RunDir returns the directory of the run or saved failure that a nemesis.jsonl belongs to, which has its record.
 func RunDir(events string) string {
 	dir := filepath.Dir(events)
-	if parent := filepath.Dir(dir); history.PlanOf(parent) == dir {
+	if parent := filepath.Dir(dir); runfiles.PlanOf(parent) == dir {
 		if _, err := os.Stat(filepath.Join(parent, history.ResultFile)); err == nil {
 			return parent
 		}
@@ -98,7 +99,7 @@ func (r Record) Write(dir string) error {
 		return nil
 	}
 	r.Version = fileversion.Neighbours
-	return history.WriteJSON(filepath.Join(dir, File), r)
+	return runfiles.WriteJSON(filepath.Join(dir, File), r)
 }
 
 func (r Record) redrawnIsBetter() bool {

@@ -9,12 +9,12 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
@@ -76,7 +76,7 @@ func originalOfPlan(dir string) Original {
 func readEvents(dir string) *history.Run {
 	run := &history.Run{Dir: dir}
 	run.Manifest, _ = history.ReadManifest(dir)
-	run.Events, _ = eventfile.Read(filepath.Join(dir, history.NemesisFile))
+	run.Events, _ = runfiles.EventsIn(filepath.Join(dir, history.NemesisFile))
 	return run
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
@@ -42,10 +43,10 @@ func stored(t *testing.T, family string, violations ...anomaly.Violation) (strin
 		result = checker.Result{Verdict: checker.Invalid, AsClaimed: checker.NotAsClaimed, Violations: violations}
 	}
 	dir := t.TempDir()
-	if err := history.WriteRun(dir, run); err != nil {
+	if err := runfiles.WriteRun(dir, run); err != nil {
 		t.Fatal(err)
 	}
-	if err := history.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {
+	if err := runfiles.WriteJSON(filepath.Join(dir, history.ResultFile), result); err != nil {
 		t.Fatal(err)
 	}
 	return dir, result
@@ -192,7 +193,7 @@ func TestASavedFailureIsKnownByItsPlan(t *testing.T) {
 	saved := t.TempDir()
 	plan := &history.Run{Manifest: history.Manifest{Replayed: true}, History: history.History{Operations: lostWrite.Witness}}
 	plan.Events = []history.Event{{Time: 3 * time.Second, Type: history.Restart, Took: time.Second}} // which it does not need
-	if err := history.WriteRun(saved, plan); err != nil {
+	if err := runfiles.WriteRun(saved, plan); err != nil {
 		t.Fatal(err)
 	}
 	for kind, want := range map[history.Kind]bool{history.Write: false, history.Delete: true, "a model's own words": false} {

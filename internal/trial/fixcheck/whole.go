@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // Promised returns the promises that the run in a directory checked, and that a check of its fix must therefore check
@@ -33,7 +34,7 @@ func Promised(dir string) []string {
 // operations and waits for the system to recover. A shrunk run does neither.
 func WithFullLoad(dir string, run func(dir string) Outcome) Outcome {
 	failed := func(err error) Outcome { return Outcome{Err: err, Release: func(bool) {}} }
-	plan := history.PlanOf(dir)
+	plan := runfiles.PlanOf(dir)
 	m, err := history.ReadManifest(plan)
 	if err != nil {
 		return failed(err)
@@ -49,7 +50,7 @@ func WithFullLoad(dir string, run func(dir string) Outcome) Outcome {
 	defer os.RemoveAll(copied)
 	m.Replayed, m.Request, m.Operations, m.RatePerSecond = false, nil, 0, LightRate
 	m.Quiet, m.Recovery = max(m.Quiet, time.Second), max(m.Recovery, time.Second)
-	if err := errors.Join(history.WriteManifest(copied, m), os.WriteFile(filepath.Join(copied, history.NemesisFile), events, 0o666)); err != nil {
+	if err := errors.Join(runfiles.WriteManifest(copied, m), os.WriteFile(filepath.Join(copied, history.NemesisFile), events, 0o666)); err != nil {
 		return failed(err)
 	}
 	return run(copied)

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // lostSuffix is appended to a log file's name to name the file with the lines that it lost.
@@ -64,7 +65,7 @@ func saveLostLines(before, after, saved string) error {
 		if err != nil {
 			return err
 		}
-		_, copying := io.Copy(lost, io.NewSectionReader(whole, from, cluster.CollectLimit))
+		_, copying := io.Copy(lost, io.NewSectionReader(whole, from, worlds.CollectLimit))
 		_, ending := lost.WriteString("\n") // the last line may be incomplete
 		return errors.Join(copying, ending, lost.Close())
 	})

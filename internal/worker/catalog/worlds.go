@@ -6,6 +6,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/node/sites"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A World describes a place where nodes run.
@@ -33,7 +34,7 @@ func (w World) Supports(needs ...cluster.Fault) Support {
 	for _, need := range needs {
 		if condition := w.conditions[need]; condition != "" {
 			conditions = append(conditions, condition)
-		} else if slices.Contains(w.lacks, need) || !slices.Contains(cluster.Faults, need) && !slices.Contains(targetFaults, need) {
+		} else if slices.Contains(w.lacks, need) || !slices.Contains(worlds.Faults, need) && !slices.Contains(targetFaults, need) {
 			return Support{}
 		}
 	}

@@ -20,11 +20,11 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/worker/testlog"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const (
@@ -59,7 +59,7 @@ var (
 func nodePanicked(said string) bool {
 	why, stack, _ := strings.Cut(said, "\ngoroutine ")
 	stack, _, _ = strings.Cut(stack, "\n\n")
-	_, labelled := stacks.Label(stack, cluster.NodeLabel)
+	_, labelled := stacks.Label(stack, worlds.NodeLabel)
 	ofNode := labelled || callback.MatchString(stack)
 	return panicked.MatchString(why) && !noMemory.MatchString(why) && ofNode
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/internal/worker/catalog"
 	"github.com/rashomon-io/rashomon/internal/worker/worldsetup"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -127,7 +128,7 @@ func (c Catalog) Resolve(ctx context.Context, t Trial) (harness.Trial, error) {
 	if err != nil {
 		return harness.Trial{}, err
 	}
-	if _, attached := trial.World.(cluster.Standing); !attached {
+	if _, attached := trial.World.(worlds.Standing); !attached {
 		trial.Nodes = cmp.Or(trial.Nodes, len(target.Services.Names), target.Defaults.Nodes, 5)
 	} else if program, err := programs.First(target, ""); err == nil && !program.Init.IsZero() {
 		return harness.Trial{}, fmt.Errorf("%s has an init step, which cannot be applied to an attached cluster; remove it, or choose another world", target)

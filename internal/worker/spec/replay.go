@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/eventfile"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -24,7 +24,7 @@ func (t Trial) WithReplayed() (Trial, error) {
 		return t, nil
 	}
 	if info, err := os.Stat(t.Replay); err == nil && info.IsDir() {
-		t.Replay = filepath.Join(history.PlanOf(t.Replay), history.NemesisFile)
+		t.Replay = filepath.Join(runfiles.PlanOf(t.Replay), history.NemesisFile)
 	}
 	path, err := filepath.EvalSymlinks(t.Replay) // runs/latest will point to another run
 	if err != nil {
@@ -61,7 +61,7 @@ func (t Trial) WithReplayed() (Trial, error) {
 
 // withReplayedDuration takes the length of the faults phase from a schedule that has no trial.json.
 func (t Trial) withReplayedDuration() (Trial, error) {
-	events, err := eventfile.Read(t.Replay)
+	events, err := runfiles.EventsIn(t.Replay)
 	if err != nil {
 		return t, fmt.Errorf("--replay %w", err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -41,7 +41,7 @@ func serves(ctx context.Context, target harness.Target, workload harness.Workloa
 // beyond returns the guarantees that the target claims for a workload, and that this is known not to test.
 func beyond(target harness.Target, workload harness.Workload) []guarantee.Guarantee {
 	row := workloadtable.Of(workload.Name())
-	if !slices.Contains(workloadtable.All, row) || traits.Of(&target).ClaimsWhatApplies {
+	if !slices.Contains(workloadtable.All, row) || caller.TraitsOf(&target).ClaimsWhatApplies {
 		return nil
 	}
 	claim := policy.For(target.Claim, workload.Name())

@@ -14,7 +14,8 @@ import (
 	"github.com/rashomon-io/rashomon/internal/build/gobuild"
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
-	"github.com/rashomon-io/rashomon/internal/trial/traits"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Request says which world is wanted, and which ones the program has.
@@ -47,7 +48,7 @@ func Choose(ctx context.Context, trial harness.Trial, r Request) (_ harness.Tria
 		return trial, nil
 	}
 	trial.Target.WorldReason = cmp.Or(trial.Target.WorldReason, reason)
-	if local && traits.Of(&trial.Target).WorldFollowsFaults {
+	if local && caller.TraitsOf(&trial.Target).WorldFollowsFaults {
 		r.fitFaults(ctx, &trial)
 	}
 	if trial.Target.WorldReason != "" {
@@ -63,7 +64,7 @@ func (r Request) find(name string, target harness.Target) (world cluster.World, 
 			return nil, "", err
 		}
 	}
-	if _, attached := world.(cluster.Standing); attached {
+	if _, attached := world.(worlds.Standing); attached {
 		return world, "", nil
 	}
 	asked := name
@@ -74,7 +75,7 @@ func (r Request) find(name string, target harness.Target) (world cluster.World, 
 	if err != nil {
 		return nil, "", err
 	}
-	virtual, isVirtual := world.(cluster.Virtual)
+	virtual, isVirtual := world.(worlds.Virtual)
 	switch {
 	case isVirtual && chosen == worldrules.Sim:
 		world = worldrules.Simulation(target.World, virtual)
@@ -133,7 +134,7 @@ func (r Request) fitFaults(ctx context.Context, trial *harness.Trial) {
 		return
 	}
 	for _, fault := range needs {
-		if slices.Contains(cluster.Faults, fault) && trial.World.Supports(ctx, fault) != nil && namespaces.Supports(ctx, fault) == nil {
+		if slices.Contains(worlds.Faults, fault) && trial.World.Supports(ctx, fault) != nil && namespaces.Supports(ctx, fault) == nil {
 			trial.World, trial.Fallback = namespaces, nil
 			if trial.Target.WorldReason != "" {
 				trial.Target.WorldReason += ", and "

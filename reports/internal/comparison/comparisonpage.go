@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/cases"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
 )
 
@@ -19,7 +20,7 @@ func Write(dir string, c Comparison) error {
 	if err := c.requireRuns(); err != nil {
 		return err
 	}
-	if err := history.WriteJSON(filepath.Join(dir, File), c); err != nil {
+	if err := runfiles.WriteJSON(filepath.Join(dir, File), c); err != nil {
 		return err
 	}
 	if err := textfile.Replace(filepath.Join(dir, cases.TextFile), []byte(c.briefText()), 0o644); err != nil {

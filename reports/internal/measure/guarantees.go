@@ -89,12 +89,7 @@ func holds(run history.Run, result checker.Result, name string) bool {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), guaranteeTime)
 	defer cancel()
-	run.Manifest.Claim = history.Claim{Guarantees: []string{name}}
-	found := guarantees.Judge(ctx, guarantees.Trial{
-		Run: &run, Model: result.Model, Linearizable: guarantees.Unknown, MemoryBytes: guaranteeMemory,
-		Tell: func(string, *history.Operation) string { return "" },
-	})
-	return found[0].Verdict == guarantees.Holds
+	return checker.Keeps(ctx, &run, result.Model, name, guaranteeMemory)
 }
 
 // isHollow reports whether the run could keep a guarantee only because it did not really test it.

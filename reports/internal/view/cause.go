@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // The limits of an explanation on a page, and the size of its chart in pixels.
@@ -49,8 +50,8 @@ type suspectRow struct{ Function, Place, File, Source, Ran, Failing, Passing str
 
 // newCause returns nil if the run has no explanation. The focus is that of its evidence.
 func newCause(f focus) *cause {
-	var e history.Explanation
-	err := fileversion.Read(filepath.Join(f.run.Dir, history.ExplanationFile), fileversion.Explanation, &e)
+	var e runfiles.Explanation
+	err := fileversion.Read(filepath.Join(f.run.Dir, runfiles.ExplanationFile), fileversion.Explanation, &e)
 	if f.run.Dir == "" || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
@@ -74,7 +75,7 @@ func newCause(f focus) *cause {
 	return c
 }
 
-func describeCause(e history.Explanation) *cause {
+func describeCause(e runfiles.Explanation) *cause {
 	conclusion := e.String()
 	c := &cause{
 		Sentence: strings.ToUpper(conclusion[:1]) + Clean(conclusion[1:], 500) + ".",
@@ -151,7 +152,7 @@ func (c *cause) linesTable(most int) string {
 }
 
 // ExplanationText returns an explanation as text for a terminal, without its conclusion.
-func ExplanationText(e history.Explanation) string {
+func ExplanationText(e runfiles.Explanation) string {
 	const shownLines = 10
 	c := describeCause(e)
 	text := c.Method + "\n\n" + c.curveTable()

@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 func TestExplanationTextHasAllPartsOfTheWindow(t *testing.T) {
 	const ms = time.Millisecond
-	text := ExplanationText(history.Explanation{
-		Length: 10 * time.Second, SameTime: true, From: 900 * ms, To: 1100 * ms, Moments: []history.Interval{{From: 3000 * ms, To: 3100 * ms}},
-		Lines: []history.SuspectLine{
+	text := ExplanationText(runfiles.Explanation{
+		Length: 10 * time.Second, SameTime: true, From: 900 * ms, To: 1100 * ms, Moments: []runfiles.Interval{{From: 3000 * ms, To: 3100 * ms}},
+		Lines: []runfiles.SuspectLine{
 			{Function: "kv.recover", File: "kv/kv.go", Line: 7, Node: "n1", Time: 3000 * ms, Failing: 1, Passing: 0.1},
 			{Function: "kv.compact", File: "kv/kv.go", Line: 9, Node: "n1", Time: 950 * ms, Occasions: 2},
 		},

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
 // The limits of the evidence on a page.
@@ -94,7 +95,7 @@ func newEvidence(e Cleaned) (*evidence, focus) {
 	} else if f.trace.Omitted {
 		all.Notes = append(all.Notes, "The trace is incomplete, because there were too many messages or disk operations.")
 	}
-	if _, err := os.Stat(filepath.Join(run.Dir, history.ExplanationFile)); err != nil && run.Manifest.Virtual && e.Result.AsClaimed == checker.NotAsClaimed {
+	if _, err := os.Stat(filepath.Join(run.Dir, runfiles.ExplanationFile)); err != nil && run.Manifest.Virtual && e.Result.AsClaimed == checker.NotAsClaimed {
 		all.Notes = append(all.Notes, `"rashomon explain" searches for the moment and the lines that caused this violation.`)
 	}
 	violation := earliest(violations, End(e))

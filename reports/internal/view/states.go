@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // maxStates bounds the states of nodes that are drawn.
@@ -47,7 +48,7 @@ func states(run *history.Run, end time.Duration) []state {
 				all[i].To = at
 				delete(absent, node)
 			case !member && !away:
-				absent[node] = begin(node, history.FamilyMembers.Name, "not a member", at)
+				absent[node] = begin(node, family.Members.Name, "not a member", at)
 			}
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 // shapeWords replace the shapes whose names only the reference explains. The names of the victims follow them.
@@ -36,7 +36,7 @@ func inPlainWords(e history.Event) history.Event {
 	if words, found := shapeWords[e.Shape]; found {
 		e.Shape = words
 	}
-	e.Detail, _ = phrases.CutMeans(e.Detail)
+	e.Detail, _ = marks.CutMeans(e.Detail)
 	return e
 }
 
@@ -48,9 +48,9 @@ var meansWords = strings.NewReplacer(
 
 // meansOf says how the world injected a fault, or returns "".
 func meansOf(e history.Event) string {
-	_, means := phrases.CutMeans(e.Detail)
+	_, means := marks.CutMeans(e.Detail)
 	if e.Type != history.Inject || means == "" {
 		return ""
 	}
-	return phrases.Means(meansWords.Replace(means))
+	return marks.Means(meansWords.Replace(means))
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // syncEvery is how long an appended line may wait for its fsync, if nobody calls
@@ -117,7 +118,7 @@ func ReadLines(from io.Reader, load func(text string) error) (size int64, err er
 func lost(at int64, line string) bool {
 	_, after, found := strings.Cut(line, "\x00")
 	text := strings.TrimLeft(after, "\x00")
-	return found && (at+int64(len(line)-len(text)))%cluster.Sector == 0
+	return found && (at+int64(len(line)-len(text)))%worlds.Sector == 0
 }
 
 // seal returns a text as files have it: after a checksum, and with a newline at its end.

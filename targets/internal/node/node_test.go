@@ -17,6 +17,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/node/env"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 func TestArgs(t *testing.T) {
@@ -230,7 +231,7 @@ func TestBrokenLines(t *testing.T) {
 	good := sealed("one", "two")
 	for name, test := range map[string]struct{ file, want, err string }{
 		"whole":      {good, "one two ", ""},
-		"lost":       {good + strings.Repeat("\x00", cluster.Sector-len(good)) + sealed("three"), "one two ", ""},
+		"lost":       {good + strings.Repeat("\x00", worlds.Sector-len(good)) + sealed("three"), "one two ", ""},
 		"lost end":   {good + sealed("three")[:11] + "\x00\x00", "one two ", ""},
 		"flipped":    {strings.Replace(good, "two", "twn", 1), "one ", "checksum"},
 		"to zero":    {strings.Replace(good, " two", "\x00two", 1), "one ", "checksum"},

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/targets/images"
 )
 
@@ -37,7 +38,7 @@ func (s Server) Program(world, version string) cluster.Program {
 	if s.Simulated && world == sim.World().Name() {
 		return cluster.Program{Package: s.Module + "@v" + version}
 	}
-	if !cluster.Contained(world) {
+	if !worlds.Contained(world) {
 		return cluster.Program{Path: s.at(version).Path(runtime.GOOS, runtime.GOARCH)}
 	}
 	image := images.Published(s.Image+version, s.at(version))
@@ -64,7 +65,7 @@ func (s Server) install(ctx context.Context, world, version string, progress fun
 	if s.Simulated && world == sim.World().Name() {
 		return nil // the trial builds the package
 	}
-	if !cluster.Contained(world) {
+	if !worlds.Contained(world) {
 		_, err := s.at(version).Build(ctx, runtime.GOOS, runtime.GOARCH, progress)
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/guarantee"
 	"github.com/rashomon-io/rashomon/internal/witnesstest"
 )
 
@@ -73,7 +74,7 @@ func (s sample) hasPhantom(realTime bool) bool {
 
 // mayBreak reports whether the history has an operation that could break a guarantee that is not about sessions.
 func (s sample) mayBreak(text string) bool {
-	g, _ := history.ParseGuarantee(text)
+	g, _ := guarantee.Parse(text)
 	updates := func(o operation) bool {
 		keepsValue := o.Kind == history.CompareAndSet && o.Input.At(0) == o.Input.At(1)
 		return acknowledged(o) && o.Kind != history.Read && (s.versioned || !keepsValue)

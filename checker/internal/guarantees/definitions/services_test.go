@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
+	"github.com/rashomon-io/rashomon/internal/fault/family"
 )
 
 // seconds is how long the histories of this file are.
@@ -45,7 +46,7 @@ func drawLeaders(random *rand.Rand) (spans []leadership.Span, paused string, fro
 func TestOneLeaderAgrees(t *testing.T) {
 	forSeeds(t, func(seed uint64) string {
 		spans, paused, from, to := drawLeaders(rand.New(rand.NewPCG(seed, 1)))
-		pause := history.Event{Type: history.Inject, Fault: 1, Family: history.FamilyPause.Name, Nodes: []string{paused}, Time: at(from)}
+		pause := history.Event{Type: history.Inject, Fault: 1, Family: family.Pause.Name, Nodes: []string{paused}, Time: at(from)}
 		run := &history.Run{Events: []history.Event{pause, {Type: history.Heal, Fault: 1, Family: pause.Family, Nodes: pause.Nodes, Time: at(to)}}}
 		run.Manifest.Nodes = []string{"n1", "n2", "n3"}
 		run.Events = append(run.Events, history.Event{Type: leadership.EndEvent, Time: at(2 * seconds)})
@@ -127,7 +128,7 @@ func TestLeaseAgrees(t *testing.T) {
 	forSeeds(t, func(seed uint64) string {
 		random := rand.New(rand.NewPCG(seed, 3))
 		run, skew := &history.Run{}, random.IntN(2)
-		run.Events = []history.Event{{Type: history.Inject, Fault: 1, Family: history.FamilyClock.Name, Nodes: []string{"n1"}, Clock: new(history.Clock)}}
+		run.Events = []history.Event{{Type: history.Inject, Fault: 1, Family: family.Clock.Name, Nodes: []string{"n1"}, Clock: new(history.Clock)}}
 		var holders [4 * seconds * clients]int // by step; no two clients act in the same one
 		step := func(n int) time.Duration { return time.Duration(n) * time.Millisecond * 100 }
 		for client := range clients {

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
@@ -38,14 +39,14 @@ func (j *judge) Available(_ context.Context, g guarantee.Guarantee) Finding {
 	b.checkNeeded(claim)
 	b.Unexercised = "the needed nodes were never up and connected for longer than the bound, with requests being sent"
 	b.TooShort = true
-	b.Detail = "the smallest bound that the run kept is " + sentence.Seconds(b.longest)
+	b.Detail = "the smallest bound that the run kept is " + timespan.InSeconds(b.longest)
 	if b.Violation != nil {
 		b.Violation.Sentence += neededBound(b.longest)
 		if j.Policy.Available() == "" && claim != "" && !b.brokenUnder(j.Run, "") {
 			b.Violation.Sentence += " A minority was away. " + policy.NoFailover.Advice(j.Run.Manifest)
 		}
 	} else if o := b.excused; o.Length() > 0 {
-		b.Detail = fmt.Sprintf("%s for %s from %s, which is excused because %s", b.excusedWhat, sentence.Seconds(o.Length()), sentence.Seconds(o.From), o.Excuse)
+		b.Detail = fmt.Sprintf("%s for %s from %s, which is excused because %s", b.excusedWhat, timespan.InSeconds(o.Length()), timespan.InSeconds(o.From), o.Excuse)
 	}
 	if b.Violation == nil && claim != "" {
 		b.requireObservedFailover()
@@ -152,5 +153,5 @@ func (b *outageBound) violation(nodes []string, outage service.Outage) *anomaly.
 	what := describeOutage(nodes, outage)
 	faults := sentence.Faults(b.run, sentence.Span(outage.Span))
 	return &anomaly.Violation{Anomaly: brokenName(b.bound), Key: outage.Key, Time: outage.To, Circumstances: faults, Sentence: fmt.Sprintf(
-		"%s for %s from %s, although the needed nodes were up and connected%s.", what, sentence.Seconds(outage.Length()), sentence.Seconds(outage.From), faults)}
+		"%s for %s from %s, although the needed nodes were up and connected%s.", what, timespan.InSeconds(outage.Length()), timespan.InSeconds(outage.From), faults)}
 }

@@ -7,10 +7,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/account"
 	"github.com/rashomon-io/rashomon/internal/analysis/calm"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
@@ -91,7 +91,7 @@ func (j *judge) WhenHealthy(ctx context.Context, g guarantee.Guarantee) Finding 
 		return f
 	}
 	if v := report.Disagreement(); v != nil {
-		v.Sentence = fmt.Sprintf("%s after the last fault, %s", sentence.Seconds(v.At()-min(j.Run.Healed(), v.At())), v.Sentence)
+		v.Sentence = fmt.Sprintf("%s after the last fault, %s", timespan.InSeconds(v.At()-min(j.Run.Healed(), v.At())), v.Sentence)
 		f.refute(j.renamed(g, v))
 	}
 	return f

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
@@ -35,7 +36,7 @@ func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) 
 	countAnswers(&f, j.Run, g, spans)
 	certain, possible := overlapsOf(j.Run, spans), overlapsOf(j.Run, bridged(j.Run, spans))
 	breaks := func(o overlap) bool { return o.running > g.Time || g.Time == 0 }
-	f.Detail = "the smallest bound that the run kept is " + sentence.Seconds(longest(possible).running)
+	f.Detail = "the smallest bound that the run kept is " + timespan.InSeconds(longest(possible).running)
 	if i := slices.IndexFunc(certain, breaks); i >= 0 {
 		f.refute(j.twoLeaders(g, certain[i]))
 		if longest(certain).running > 0 {
@@ -47,7 +48,7 @@ func (j *judge) OneLeader(_ context.Context, g guarantee.Guarantee) (f Finding) 
 		// A correct leader that is cut off may be unable to answer too, so another trial can make up for this one.
 		f.count(0, fmt.Sprintf("whether %s and %s both led for %s from %s, because the leader query failed at one of them; "+
 			"let it answer from the node's own state during faults",
-			unseen.first.Node, unseen.second.Node, sentence.Seconds(unseen.running), sentence.Seconds(unseen.From)))
+			unseen.first.Node, unseen.second.Node, timespan.InSeconds(unseen.running), timespan.InSeconds(unseen.From)))
 	}
 	switch {
 	case end.Reason != "":
@@ -178,7 +179,7 @@ func longest(overlaps []overlap) overlap {
 func mayHaveOverlapped(o overlap) string {
 	return fmt.Sprintf("%s and %s may both have led for %s from %s, but a leader query failed between two yes answers; "+
 		"let the query answer at once during faults, or raise --leader-timeout",
-		o.first.Node, o.second.Node, sentence.Seconds(o.running), sentence.Seconds(o.From))
+		o.first.Node, o.second.Node, timespan.InSeconds(o.running), timespan.InSeconds(o.From))
 }
 
 // overlapsOf returns the overlaps of the spans, the earliest first.
@@ -223,16 +224,16 @@ func timeAway(absences []incident.Incident, o overlap) (total time.Duration) {
 }
 
 func (j *judge) twoLeaders(g guarantee.Guarantee, o overlap) *anomaly.Violation {
-	what, when := "led", "at "+sentence.Seconds(o.From)
+	what, when := "led", "at "+timespan.InSeconds(o.From)
 	if o.first.Shard != "" {
 		what = fmt.Sprintf("led %q", sentence.OneLine(o.first.Shard))
 	}
 	if o.running > 0 {
-		when = fmt.Sprintf("for %s from %s", sentence.Seconds(o.running), sentence.Seconds(o.From))
+		when = fmt.Sprintf("for %s from %s", timespan.InSeconds(o.running), timespan.InSeconds(o.From))
 	}
 	faults := sentence.Faults(j.Run, sentence.Span{From: o.From, To: o.From}, o.first.Node)
 	v := &anomaly.Violation{Anomaly: brokenName(g), Node: o.first.Node, Time: o.From, Circumstances: faults}
 	v.Sentence = fmt.Sprintf("%s and %s both said that they %s, %s; %s had led since %s%s.",
-		o.first.Node, o.second.Node, what, when, o.first.Node, sentence.Seconds(o.first.From), faults)
+		o.first.Node, o.second.Node, what, when, o.first.Node, timespan.InSeconds(o.first.From), faults)
 	return v
 }

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/account"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
@@ -57,7 +57,7 @@ func (j *judge) LastWriterWins(ctx context.Context, g guarantee.Guarantee) Findi
 	}
 	var details []string
 	if found.UntestedFrom != history.Never {
-		details = append(details, "after "+sentence.Seconds(found.UntestedFrom)+", the clock errors were too large to test the order of writes")
+		details = append(details, "after "+timespan.InSeconds(found.UntestedFrom)+", the clock errors were too large to test the order of writes")
 	}
 	if found.Excused > 0 {
 		details = append(details, "clock errors excuse "+plural.Count(found.Excused, "lost update"))
@@ -97,7 +97,7 @@ func (j *judge) LosesAtMost(ctx context.Context, g guarantee.Guarantee) Finding 
 		f.TooShort = !f.Needed
 		return f
 	}
-	f.Evidence, f.Detail = protected, "the smallest bound that this run kept is "+sentence.Seconds(kept)
+	f.Evidence, f.Detail = protected, "the smallest bound that this run kept is "+timespan.InSeconds(kept)
 	if lost, known := report.Lost(); lost > len(known) {
 		f.Detail += " or more, because the reads do not show which updates are lost; the set workload does"
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
@@ -33,7 +34,7 @@ func brokenName(g guarantee.Guarantee) anomaly.Name { return anomaly.Name(identi
 
 // neededBound returns a sentence, to follow that of a violation, with the smallest bound under which the run passes.
 func neededBound(bound time.Duration) string {
-	return " It would take a bound of " + sentence.Seconds(bound) + " to allow this run."
+	return " It would take a bound of " + timespan.InSeconds(bound) + " to allow this run."
 }
 
 // renamed returns a violation from package loss as one of the guarantee, or nil if there is none.

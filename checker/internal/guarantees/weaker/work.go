@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
@@ -85,7 +86,7 @@ func (j *judge) Work(_ context.Context, g guarantee.Guarantee) (f Finding) {
 	if len(missing) == 0 || f.Broken {
 		return f
 	}
-	lack := fmt.Sprintf("%s of %s had no effect after a wait of %s", plural.Digits(len(missing)), plural.Count(len(owed), "accepted job"), sentence.Seconds(waited))
+	lack := fmt.Sprintf("%s of %s had no effect after a wait of %s", plural.Digits(len(missing)), plural.Count(len(owed), "accepted job"), timespan.InSeconds(waited))
 	clocks := incident.ClocksOf(j.Run.Events)
 	switch spare := waited - cmp.Or(g.Time, waited/2); {
 	case spare < 0:
@@ -117,9 +118,9 @@ func (j *judge) waitedForWork(final time.Duration) time.Duration {
 func (j *judge) neverDone(g guarantee.Guarantee, lack string, first *job, read *history.Operation) *anomaly.Violation {
 	v := &anomaly.Violation{Anomaly: brokenName(g), Key: first.key, Elements: []int64{first.element}, Witness: []history.Operation{*first.submit}}
 	v.Sentence = fmt.Sprintf("never done: %s. The first was %d, which p%d submitted%s at %s",
-		lack, first.element, first.submit.Process, sentence.Through(first.submit), sentence.Seconds(first.submit.Complete))
+		lack, first.element, first.submit.Process, sentence.Through(first.submit), timespan.InSeconds(first.submit.Complete))
 	if first.done != nil {
-		v.Sentence = fmt.Sprintf("effect lost: %s. The effect of %d had been read at %s", lack, first.element, sentence.Seconds(first.done.Complete))
+		v.Sentence = fmt.Sprintf("effect lost: %s. The effect of %d had been read at %s", lack, first.element, timespan.InSeconds(first.done.Complete))
 		v.Witness = append(v.Witness, first.within(first.done))
 	}
 	v.Witness = append(v.Witness, first.within(read))
@@ -139,7 +140,7 @@ func (j *judge) doneTwice(g guarantee.Guarantee, repeated []*job) *anomaly.Viola
 		v.Witness = []history.Operation{*add, read}
 	}
 	v.Sentence = fmt.Sprintf("done twice: %s ran more than once. The first was %d, whose effect p%d read %d times at %s",
-		plural.Count(len(repeated), "job"), first.element, read.Process, read.Output.Len(), sentence.Seconds(read.Complete))
+		plural.Count(len(repeated), "job"), first.element, read.Process, read.Output.Len(), timespan.InSeconds(read.Complete))
 	return j.withFaults(v)
 }
 

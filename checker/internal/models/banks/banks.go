@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -86,7 +87,7 @@ func newBank(key string, rules Rules, operations []*history.Operation) (*bank, e
 		case o.Kind == history.ReadAll && o.Outcome != history.OK, o.Outcome == history.Fail && (o.Error != "" || rules.Negative):
 			continue // says nothing
 		case o.Kind == history.ReadAll && o.Output.Len() != rules.Accounts:
-			return nil, court.Reason(fmt.Sprintf("p%d read %d balances at %s, but the bank has %d accounts; a read must return every balance", o.Process, o.Output.Len(), sentence.Seconds(o.Invoke), rules.Accounts))
+			return nil, court.Reason(fmt.Sprintf("p%d read %d balances at %s, but the bank has %d accounts; a read must return every balance", o.Process, o.Output.Len(), timespan.InSeconds(o.Invoke), rules.Accounts))
 		case o.Kind == history.ReadAll:
 			b.read(step)
 		default:
@@ -116,11 +117,11 @@ func (b *bank) transfer(step *step) error {
 	accounts := int64(b.rules.Accounts)
 	if min(from, to) < 0 || max(from, to) >= accounts || amount < 0 {
 		return court.Reason(fmt.Sprintf("p%d's transfer at %s of %d from account %d to %d is invalid: the bank has %d accounts, and amounts must not be negative",
-			step.Process, sentence.Seconds(step.Invoke), amount, from, to, accounts))
+			step.Process, timespan.InSeconds(step.Invoke), amount, from, to, accounts))
 	}
 	for _, account := range []int64{from, to} {
 		if b.accounts != nil && b.rules.Balances[account] == history.NoBalance {
-			return court.Reason(fmt.Sprintf("p%d's transfer at %s uses account %d, which has no initial balance", step.Process, sentence.Seconds(step.Invoke), account))
+			return court.Reason(fmt.Sprintf("p%d's transfer at %s uses account %d, which has no initial balance", step.Process, timespan.InSeconds(step.Invoke), account))
 		}
 	}
 	if from == to || step.Outcome == history.Fail || b.accounts == nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // The words for decisions.
@@ -62,6 +63,6 @@ func unvoted(of *transaction, last, committed *answer) func(sentence.Teller) str
 
 func undecided(of *transaction, last *answer) func(sentence.Teller) string {
 	return func(t sentence.Teller) string {
-		return fmt.Sprintf("%s, %s after the client's call had ended", said(t, last, "reported to", of.String()), sentence.Seconds(last.Invoke-of.asked.Complete))
+		return fmt.Sprintf("%s, %s after the client's call had ended", said(t, last, "reported to", of.String()), timespan.InSeconds(last.Invoke-of.asked.Complete))
 	}
 }

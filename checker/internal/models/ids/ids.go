@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // maxNamed bounds the ids that the counts name.
@@ -31,7 +32,7 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget) (*model.
 		for _, o := range operations {
 			switch {
 			case o.Outcome == history.OK && o.Output.Len() == 0:
-				err = cmp.Or(err, error(court.Reason(fmt.Sprintf("p%d's operation succeeded at %s without an id; the client must return the id it received", o.Process, sentence.Seconds(o.Complete)))))
+				err = cmp.Or(err, error(court.Reason(fmt.Sprintf("p%d's operation succeeded at %s without an id; the client must return the id it received", o.Process, timespan.InSeconds(o.Complete)))))
 			case o.Outcome == history.OK:
 				ids.Acknowledged++
 				given[o.Output.At(0)] = append(given[o.Output.At(0)], o)

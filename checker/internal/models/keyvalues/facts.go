@@ -8,10 +8,10 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // A change is a put or an effective delete whose revision is known.
@@ -57,7 +57,7 @@ func (s *store) learn(ctx context.Context) error {
 				return err
 			}
 			if err := s.learnFromPoll(watch, o, deletes); err != nil {
-				return court.Reason(fmt.Sprintf("p%d's events at %s cannot be checked: %v", o.Process, sentence.Seconds(o.Invoke), err))
+				return court.Reason(fmt.Sprintf("p%d's events at %s cannot be checked: %v", o.Process, timespan.InSeconds(o.Invoke), err))
 			}
 		}
 	}

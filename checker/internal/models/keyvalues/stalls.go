@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -48,7 +48,7 @@ func (w *watcher) checkCaughtUp() {
 		if n := len(polls); n > 0 && w.isSilentSince(polls[0].Invoke) {
 			w.violation(name, append(parts, whole(read.Operation), whole(polls[0]), whole(polls[n-1])),
 				"%s, although its client read from the same node at %s and then waited %s for events",
-				lacks, sentence.Seconds(read.Complete), sentence.Seconds(polls[n-1].Invoke-polls[0].Invoke))
+				lacks, timespan.InSeconds(read.Complete), timespan.InSeconds(polls[n-1].Invoke-polls[0].Invoke))
 			return
 		}
 	}
@@ -106,7 +106,7 @@ func (w *watcher) mayBeDisconnected() bool {
 	silencing := map[int]bool{}
 	for _, e := range w.run.Events {
 		if e.Type == history.Inject {
-			silencing[e.Fault] = rowof.Family(e.Of()).DropsConnections && slices.Contains(e.Nodes, w.opened.Node) ||
+			silencing[e.Fault] = marks.RowOf(e.Of()).DropsConnections && slices.Contains(e.Nodes, w.opened.Node) ||
 				slices.ContainsFunc(e.Directed(), history.Link.OfClients)
 		}
 		if e.Type == history.Heal && silencing[e.Fault] && e.Time >= w.opened.Invoke {

@@ -10,12 +10,12 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/models/model"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // An op is a read, an update or a transaction. A single read or update is a transaction of one step.
@@ -121,7 +121,7 @@ func parse(run *history.Run, name string, operations []*history.Operation) (*sto
 	keys, open := map[string]string{}, map[int]*stream{}
 	for _, o := range operations {
 		if err := s.parseOne(o, keys, open); err != nil {
-			return nil, fmt.Errorf("p%d's %s at %s cannot be checked: %w", o.Process, o.Kind, sentence.Seconds(o.Invoke), err)
+			return nil, fmt.Errorf("p%d's %s at %s cannot be checked: %w", o.Process, o.Kind, timespan.InSeconds(o.Invoke), err)
 		}
 	}
 	s.keys = slices.Sorted(maps.Keys(keys))
@@ -175,7 +175,7 @@ func (s *store) checkUnwatched(o *history.Operation) error {
 	if poll, err := s.parser.Parse(o.Output); err == nil && len(poll.Batches) == 0 {
 		return nil
 	}
-	return court.Reason(fmt.Sprintf("p%d's events at %s cannot be checked, because that process has no acknowledged watch in this namespace before them", o.Process, sentence.Seconds(o.Invoke)))
+	return court.Reason(fmt.Sprintf("p%d's events at %s cannot be checked, because that process has no acknowledged watch in this namespace before them", o.Process, timespan.InSeconds(o.Invoke)))
 }
 
 func newOp(recorded *history.Operation, request kvop.Request, result kv.Result) *op {

@@ -23,6 +23,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -100,7 +101,7 @@ func parse(run *history.Run) (map[string]*lease, error) {
 			err = l.add(o, request, reply)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("p%d's %s at %s cannot be checked: %w", o.Process, o.Kind, sentence.Seconds(o.Invoke), err)
+			return nil, fmt.Errorf("p%d's %s at %s cannot be checked: %w", o.Process, o.Kind, timespan.InSeconds(o.Invoke), err)
 		}
 	}
 	return leases, nil
@@ -140,7 +141,7 @@ func (l *lease) violation(name anomaly.Name, text string, witness ...*history.Op
 
 // found returns a clause such as "p3 found l1 gone through n2 at 4.000 s".
 func (l *lease) found(o *history.Operation, state string) string {
-	return fmt.Sprintf("p%d found %s %s%s at %s", o.Process, l.key, state, sentence.Through(o), sentence.Seconds(o.Complete))
+	return fmt.Sprintf("p%d found %s %s%s at %s", o.Process, l.key, state, sentence.Through(o), timespan.InSeconds(o.Complete))
 }
 
 func (l *lease) phantom() []anomaly.Violation {
@@ -230,7 +231,7 @@ func (l *lease) early(gone *history.Operation) []anomaly.Violation {
 	}
 	last := chain[len(chain)-1]
 	text := fmt.Sprintf("%s, although its %s at %s was acknowledged in time, and the TTL is %v", l.found(gone, "gone"),
-		map[history.Kind]string{kv.Grant: "grant", kv.Renew: "renewal"}[last.Kind], sentence.Seconds(last.Invoke), l.ttl)
+		map[history.Kind]string{kv.Grant: "grant", kv.Renew: "renewal"}[last.Kind], timespan.InSeconds(last.Invoke), l.ttl)
 	return l.violation(anomaly.EarlyExpiry, text, append(chain, l.created(), gone)...)
 }
 
@@ -242,7 +243,7 @@ func (l *lease) alive(after time.Duration) (*history.Operation, string) {
 	case read != nil && (renewal == nil || read.Invoke < renewal.Invoke):
 		return read, l.found(read, "there")
 	case renewal != nil:
-		return renewal, fmt.Sprintf("p%d renewed %s%s at %s", renewal.Process, l.key, sentence.Through(renewal), sentence.Seconds(renewal.Invoke))
+		return renewal, fmt.Sprintf("p%d renewed %s%s at %s", renewal.Process, l.key, sentence.Through(renewal), timespan.InSeconds(renewal.Invoke))
 	}
 	return nil, ""
 }
@@ -272,7 +273,7 @@ func (l *lease) revived() []anomaly.Violation {
 	if renewal == nil || renewal.Complete >= l.firstFault {
 		return nil
 	}
-	text := fmt.Sprintf("%s, and then p%d renewed it%s at %s", l.found(refused, "expired"), renewal.Process, sentence.Through(renewal), sentence.Seconds(renewal.Invoke))
+	text := fmt.Sprintf("%s, and then p%d renewed it%s at %s", l.found(refused, "expired"), renewal.Process, sentence.Through(renewal), timespan.InSeconds(renewal.Invoke))
 	return l.violation(anomaly.Resurrected, text, l.grant, l.created(), refused, renewal)
 }
 
@@ -299,6 +300,6 @@ func (l *lease) late() []anomaly.Violation {
 	if overdue == nil {
 		return nil
 	}
-	text := fmt.Sprintf("%s, %s after the previous renewal and the last fault, although the TTL is %v", clause, sentence.Seconds(overdue.Invoke-since), l.ttl)
+	text := fmt.Sprintf("%s, %s after the previous renewal and the last fault, although the TTL is %v", clause, timespan.InSeconds(overdue.Invoke-since), l.ttl)
 	return l.violation(anomaly.NoExpiry, text, l.grant, last, overdue)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
@@ -120,5 +121,5 @@ func SuggestLease(run *history.Run, violations []anomaly.Violation) []string {
 	if claim := policy.Of(run.Manifest.Claim); shortest == history.Never || shortest < longHold || run.History.Untimed || claim.Needs(guarantee.LongHolds) || claim.Allows(anomaly.HeldTwice) {
 		return nil
 	}
-	return []string{fmt.Sprintf(`The first holder had had the lock for at least %s. If the lock expires, claim its lease, as in "lock lease of 2s".`, sentence.Seconds(shortest))}
+	return []string{fmt.Sprintf(`The first holder had had the lock for at least %s. If the lock expires, claim its lease, as in "lock lease of 2s".`, timespan.InSeconds(shortest))}
 }

@@ -65,6 +65,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -79,11 +80,11 @@ func Decide(ctx context.Context, run *history.Run, budget court.Budget, reentran
 		last := map[int]*history.Operation{} // of each process
 		for _, o := range operations {
 			if o.Kind == history.Use && o.Input.Len() > 1 {
-				return model.Confirmed{}, court.Reason(fmt.Sprintf("a use at %s has %d input values (want a token, or none)", sentence.Seconds(o.Invoke), o.Input.Len()))
+				return model.Confirmed{}, court.Reason(fmt.Sprintf("a use at %s has %d input values (want a token, or none)", timespan.InSeconds(o.Invoke), o.Input.Len()))
 			}
 			if before := last[o.Process]; before != nil && before.Complete > o.Invoke {
 				return model.Confirmed{}, court.Reason(fmt.Sprintf("p%d invokes %q at %s, before its %q completes at %s, so the locks it held are unknown; give each concurrent client its own process number",
-					o.Process, o.Kind, sentence.Seconds(o.Invoke), before.Kind, sentence.Seconds(before.Complete)))
+					o.Process, o.Kind, timespan.InSeconds(o.Invoke), before.Kind, timespan.InSeconds(before.Complete)))
 			}
 			last[o.Process] = o
 		}
@@ -474,9 +475,9 @@ func text(t sentence.Teller, name anomaly.Name, told []*history.Operation, until
 			return fmt.Sprintf("%s, while p%d held it%s", t.Did(later), earlier.Process, withToken(earlier.Output))
 		}
 		if later.Complete < earlier.Complete {
-			return fmt.Sprintf("%s, although p%d, whose token %d is older, held it until at least %s", t.Dated(later), earlier.Process, earlier.Output.At(0), sentence.Seconds(until))
+			return fmt.Sprintf("%s, although p%d, whose token %d is older, held it until at least %s", t.Dated(later), earlier.Process, earlier.Output.At(0), timespan.InSeconds(until))
 		}
-		return fmt.Sprintf("%s, while p%d held it%s from %s until at least %s", t.Dated(later), earlier.Process, withToken(earlier.Output), sentence.Seconds(earlier.Complete), sentence.Seconds(until))
+		return fmt.Sprintf("%s, while p%d held it%s from %s until at least %s", t.Dated(later), earlier.Process, withToken(earlier.Output), timespan.InSeconds(earlier.Complete), timespan.InSeconds(until))
 	case anomaly.TokenWentBack:
 		return fmt.Sprintf("%s, after %s: the token did not increase", t.Dated(later), t.Dated(earlier))
 	default:

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/incident"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 )
 
@@ -62,7 +63,7 @@ func NoExpiry(run *history.Run) []anomaly.Violation {
 
 func outlived(run *history.Run, refusal *history.Operation, lease lease, waited time.Duration) anomaly.Violation {
 	text := fmt.Sprintf("Lock %q was still refused%s at %s, although its lease is %v, and for %s nobody had acquired it and no fault was active. %s",
-		refusal.Key, sentence.Through(refusal), sentence.Seconds(refusal.Invoke), lease.length, sentence.Seconds(waited),
+		refusal.Key, sentence.Through(refusal), timespan.InSeconds(refusal.Invoke), lease.length, timespan.InSeconds(waited),
 		policy.Allow(anomaly.NoExpiry).Advice(run.Manifest))
 	return anomaly.Violation{Anomaly: anomaly.NoExpiry, Key: refusal.Key, Time: refusal.Complete, Sentence: text}
 }

@@ -37,11 +37,11 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/models/model"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/account"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // Decide judges a history of logs.
@@ -138,11 +138,11 @@ func newLog(key string, operations []*history.Operation) (*log, error) {
 			value := o.Input.At(0)
 			if earlier := l.appends[value]; earlier != nil {
 				return nil, court.Reason(fmt.Sprintf("%d is appended twice, at %s and at %s; the log checker needs unique values",
-					value, sentence.Seconds(earlier.Invoke), sentence.Seconds(o.Invoke)))
+					value, timespan.InSeconds(earlier.Invoke), timespan.InSeconds(o.Invoke)))
 			}
 			l.appends[value] = o
 			if o.Outcome == history.OK && o.Output.Len() == 0 {
-				return nil, court.Reason(fmt.Sprintf("p%d's append was acknowledged at %s without an offset; the client must return the offset it received", o.Process, sentence.Seconds(o.Complete)))
+				return nil, court.Reason(fmt.Sprintf("p%d's append was acknowledged at %s without an offset; the client must return the offset it received", o.Process, timespan.InSeconds(o.Complete)))
 			}
 			if o.Outcome == history.OK {
 				tell(o.Output.At(0), value, o)
@@ -183,7 +183,7 @@ func newRead(o *history.Operation) (*read, error) {
 	}
 	if !ordered {
 		return nil, court.Reason(fmt.Sprintf("p%d's read at %s did not return entries in order starting at offset %d; the client must return [offset, value, …]",
-			o.Process, sentence.Seconds(o.Complete), r.from))
+			o.Process, timespan.InSeconds(o.Complete), r.from))
 	}
 	return r, nil
 }

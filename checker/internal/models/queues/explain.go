@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/models/model"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -106,9 +107,9 @@ func (q *fifo) cover(e *history.Operation) model.Candidate {
 		for _, s := range inside {
 			text := fmt.Sprint(s.enqueue.Input.At(0))
 			if !t.Run.History.Untimed {
-				text += " from " + sentence.Seconds(s.enqueue.Complete)
+				text += " from " + timespan.InSeconds(s.enqueue.Complete)
 				if s.dequeue != nil {
-					text += " to " + sentence.Seconds(s.dequeue.Invoke)
+					text += " to " + timespan.InSeconds(s.dequeue.Invoke)
 				}
 			}
 			stays = append(stays, text)

@@ -56,6 +56,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -149,7 +150,7 @@ func newFIFO(key string, operations []*history.Operation) (*fifo, error) {
 		i := get(o.Input.At(0))
 		if i.enqueue != nil {
 			return nil, court.Reason(fmt.Sprintf("element %d is enqueued twice, at %s and at %s; the queue checker needs unique elements",
-				i.number, sentence.Seconds(i.enqueue.Invoke), sentence.Seconds(o.Invoke)))
+				i.number, timespan.InSeconds(i.enqueue.Invoke), timespan.InSeconds(o.Invoke)))
 		}
 		i.enqueue = o
 	}

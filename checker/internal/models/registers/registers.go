@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // Decide judges a history of registers by an engine, or the first that is exact for each
@@ -279,9 +280,9 @@ func (h *object) byZones(ctx context.Context, memory *court.Memory, answer zones
 func (h *object) undecidedByZones(answer zones.Answer) error {
 	o := h.operation(int32(answer.Step))
 	if answer.Verdict == zones.Undecided {
-		return court.Reason(fmt.Sprintf("the zones engine cannot order p%d's failed compare-and-set at %s; leave the engine unset", o.Process, sentence.Seconds(o.Invoke)))
+		return court.Reason(fmt.Sprintf("the zones engine cannot order p%d's failed compare-and-set at %s; leave the engine unset", o.Process, timespan.InSeconds(o.Invoke)))
 	}
-	return court.Reason(fmt.Sprintf("the value %d is written twice (again by p%d at %s), which the zones engine cannot check; leave the engine unset", o.Input.At(o.Input.Len()-1), o.Process, sentence.Seconds(o.Invoke)))
+	return court.Reason(fmt.Sprintf("the value %d is written twice (again by p%d at %s), which the zones engine cannot check; leave the engine unset", o.Input.At(o.Input.Len()-1), o.Process, timespan.InSeconds(o.Invoke)))
 }
 
 // measure counts the key's stale reads and lost commits.

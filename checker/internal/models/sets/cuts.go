@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/internal/analysis/rowof"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 // A cut is a period in which a partition certainly blocked some links.
@@ -83,6 +83,6 @@ func restarted(run *history.Run, node string, from, to time.Duration) bool {
 			return false
 		}
 		hitsNode := e.Type == history.Inject && len(e.Links) == 0 && e.Clock == nil
-		return e.Type == history.Crash || hitsNode && !rowof.Family(e.Of()).Freezes()
+		return e.Type == history.Crash || hitsNode && !marks.RowOf(e.Of()).Freezes()
 	})
 }

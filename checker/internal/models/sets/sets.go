@@ -24,10 +24,10 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/loss"
 	"github.com/rashomon-io/rashomon/checker/internal/models/model"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -162,7 +162,7 @@ func newGrowingSet(key string, end *loss.Ending, operations []*history.Operation
 		e := get(o.Input.At(0))
 		if e.add != nil {
 			return nil, court.Reason(fmt.Sprintf("element %d is added twice, at %s and at %s; the set checker needs unique elements",
-				e.number, sentence.Seconds(e.add.Invoke), sentence.Seconds(o.Invoke)))
+				e.number, timespan.InSeconds(e.add.Invoke), timespan.InSeconds(o.Invoke)))
 		}
 		e.add = o
 		if o.Outcome == history.OK {

@@ -12,9 +12,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/models/model"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
 // A record is one message as a send or a poll reported it.
@@ -119,7 +119,7 @@ func (s *split) read(ctx context.Context, run *history.Run) error {
 			c.subscribed = o.Kind == history.Subscribe
 		}
 		if err != nil {
-			return court.Reason(fmt.Sprintf("p%d's %s at %s %v", o.Process, o.Kind, sentence.Seconds(o.Invoke), err))
+			return court.Reason(fmt.Sprintf("p%d's %s at %s %v", o.Process, o.Kind, timespan.InSeconds(o.Invoke), err))
 		}
 		if err := ctx.Err(); err != nil {
 			return err

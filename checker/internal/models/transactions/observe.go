@@ -12,8 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/models/model"
-	"github.com/rashomon-io/rashomon/checker/internal/sentence"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -129,7 +129,7 @@ func observeBy(operations []*history.Operation, realTime bool) (*observation, er
 	h.writes, h.reads = make([]write, 0, writeSteps), make([]read, 0, readSteps)
 	for i, o := range operations {
 		if err := h.take(int32(i), o); err != nil {
-			return nil, court.Reason(fmt.Sprintf("p%d's transaction at %s %s", o.Process, sentence.Seconds(o.Invoke), err))
+			return nil, court.Reason(fmt.Sprintf("p%d's transaction at %s %s", o.Process, timespan.InSeconds(o.Invoke), err))
 		}
 	}
 	h.index()
@@ -139,7 +139,7 @@ func observeBy(operations []*history.Operation, realTime bool) (*observation, er
 	for _, o := range operations {
 		if o.Outcome == history.Info && o.Input.IsNone() && h.refuted[anomaly.PhantomRead] {
 			return nil, court.Reason(fmt.Sprintf("a read returned a value with no known writer, and p%d's transaction at %s has an unknown outcome and no recorded input; record the micro-operations of every invocation",
-				o.Process, sentence.Seconds(o.Invoke)))
+				o.Process, timespan.InSeconds(o.Invoke)))
 		}
 	}
 	if h.repeats {

@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // An ActivityRequest asks for the node's counters. The first one starts counting the packets
@@ -19,12 +20,12 @@ type ActivityRequest struct {
 // NodeActivity answers an ActivityRequest. A field is nil if the agent cannot observe it.
 type NodeActivity struct {
 	// Packets counts what arrived from each peer, including what a fault then dropped.
-	Packets map[netip.Addr]cluster.Usage `json:"packets,omitempty"`
-	Disk    *cluster.DiskUsage           `json:"disk,omitempty"`
+	Packets map[netip.Addr]worlds.Usage `json:"packets,omitempty"`
+	Disk    *worlds.DiskUsage           `json:"disk,omitempty"`
 }
 
 // Activity implements cluster.Metered for a cluster of these nodes.
-func (l Links) Activity(ctx context.Context, nodes []cluster.Node) (cluster.Activity, error) {
+func (l Links) Activity(ctx context.Context, nodes []cluster.Node) (worlds.Activity, error) {
 	answers := make([]Response, len(nodes))
 	err := concurrently.Each(xslices.Indices[int](len(nodes)), func(i int) (err error) {
 		peers := xslices.Filter(nodes, func(peer cluster.Node) bool { return peer != nodes[i] })
@@ -32,9 +33,9 @@ func (l Links) Activity(ctx context.Context, nodes []cluster.Node) (cluster.Acti
 		return err
 	})
 	if err != nil {
-		return cluster.Activity{}, err
+		return worlds.Activity{}, err
 	}
-	activity := cluster.Activity{Links: l.Clients.Usage(), Disks: map[cluster.Node]cluster.DiskUsage{}}
+	activity := worlds.Activity{Links: l.Clients.Usage(), Disks: map[cluster.Node]worlds.DiskUsage{}}
 	// If only some agents count packets, a sum of zero would prove nothing.
 	allCount := !slices.ContainsFunc(answers, func(answer Response) bool { return answer.Activity.Packets == nil })
 	for i, to := range nodes {

@@ -11,6 +11,7 @@ import (
 	"github.com/google/nftables/expr"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // countChain has one counter per peer. It runs before the chain that injects faults, and is
@@ -28,19 +29,19 @@ func countChain() *nftables.Chain {
 // counters are the packet counts of the links that lead to this node.
 type counters struct {
 	started bool
-	peers   []netip.Addr                 // in the order of their rules
-	usage   map[netip.Addr]cluster.Usage // nil if packets cannot be counted
+	peers   []netip.Addr                // in the order of their rules
+	usage   map[netip.Addr]worlds.Usage // nil if packets cannot be counted
 }
 
 // usage returns the packets that arrived from each peer since the first call, or nil if the
 // kernel cannot count them or the agent lacks the capability.
-func (l *links) usage(peers []netip.Addr) map[netip.Addr]cluster.Usage {
+func (l *links) usage(peers []netip.Addr) map[netip.Addr]worlds.Usage {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.counters.started && !l.undone && len(peers) > 0 && l.lacks[cluster.CutFault] == "" {
 		l.counters.started, l.touched = true, true
 		if l.nft.installCounters(peers, nil) == nil {
-			l.counters.peers, l.counters.usage = peers, map[netip.Addr]cluster.Usage{}
+			l.counters.peers, l.counters.usage = peers, map[netip.Addr]worlds.Usage{}
 		}
 	}
 	l.updateCounters()
@@ -84,7 +85,7 @@ func (l *links) moveCounter(m MoveRequest) {
 }
 
 // installCounters replaces the counters by new ones, which start at the given totals.
-func (f *firewall) installCounters(peers []netip.Addr, start map[netip.Addr]cluster.Usage) error {
+func (f *firewall) installCounters(peers []netip.Addr, start map[netip.Addr]worlds.Usage) error {
 	return f.transact(func(conn *nftables.Conn) {
 		chain := countChain()
 		conn.AddTable(chain.Table)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 func TestPacketCounters(t *testing.T) {
@@ -42,7 +43,7 @@ func TestPacketCounters(t *testing.T) {
 	send(other, true)
 	do(Request{Links: &LinksRequest{Peers: peerAddrs[:1]}})
 	send(peer, true)
-	want := map[netip.Addr]cluster.Usage{peerAddrs[0]: {Total: 4, Faulted: 2}, peerAddrs[1]: {Total: 1}}
+	want := map[netip.Addr]worlds.Usage{peerAddrs[0]: {Total: 4, Faulted: 2}, peerAddrs[1]: {Total: 1}}
 	if got := do(read).Activity.Packets; !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

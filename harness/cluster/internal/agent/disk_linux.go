@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/changed"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy/fusedisk"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A disk is the node's volume, as a file system that the target sees and nobody else. It is
@@ -63,11 +64,11 @@ func (d *disk) harm(harm cluster.Harm) error {
 func (d *disk) bind(dirs []string) { d.bound.Store(&dirs) }
 
 // usage returns nil if there is no disk.
-func (d *disk) usage() *cluster.DiskUsage {
+func (d *disk) usage() *worlds.DiskUsage {
 	if d.lack != nil {
 		return nil
 	}
-	return &cluster.DiskUsage{DiskActivity: d.disk.Activity(), Changed: d.files.Scan(), Lost: d.disk.Lost()}
+	return &worlds.DiskUsage{DiskActivity: d.disk.Activity(), Changed: d.files.Scan(), Lost: d.disk.Lost()}
 }
 
 // answer mounts the disk for each target that starts.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/claimed"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // Lacks are the faults that a world cannot inject, and why, as its agents have said. They may be used
@@ -34,7 +35,7 @@ func (l *Lacks) Learn(lacks map[cluster.Fault]error) {
 // Of returns why the world cannot inject a fault. If that is not known, it builds a cluster of one idle
 // node, whose agent tells. Who asks about all faults is not to wait each time for an error that lasts.
 func (l *Lacks) Of(ctx context.Context, world cluster.World, fault cluster.Fault, idle cluster.Program, lasts func(error) bool) error {
-	if !slices.Contains(cluster.Faults, fault) {
+	if !slices.Contains(worlds.Faults, fault) {
 		return fmt.Errorf("the %s world does not support the fault %q", world.Name(), fault)
 	}
 	l.mu.Lock()
@@ -47,7 +48,7 @@ func (l *Lacks) Of(ctx context.Context, world cluster.World, fault cluster.Fault
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil && lasts(err) {
-		for _, fault := range cluster.Faults {
+		for _, fault := range worlds.Faults {
 			l.known[fault] = err
 		}
 	}
@@ -61,7 +62,7 @@ func explore(ctx context.Context, world cluster.World, idle cluster.Program) err
 	}
 	defer logs.Remove()
 	program := func(cluster.Place) cluster.Program { return idle }
-	c, err := world.Build(ctx, cluster.Spec{Nodes: cluster.Names(1), Program: program, Faults: cluster.Faults, Logs: logs.Path})
+	c, err := world.Build(ctx, cluster.Spec{Nodes: cluster.Names(1), Program: program, Faults: worlds.Faults, Logs: logs.Path})
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/collect"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Dir is a node's Place.Data. Its methods may be called concurrently.
@@ -51,11 +52,11 @@ func (d *Dir) Note(program cluster.Program) error {
 }
 
 // Usage returns the disk's usage, given all files that have changed. It modifies changed.
-func (d *Dir) Usage(activity cluster.DiskActivity, changed map[string]int64, lost []string) cluster.DiskUsage {
+func (d *Dir) Usage(activity worlds.DiskActivity, changed map[string]int64, lost []string) worlds.DiskUsage {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	maps.DeleteFunc(changed, func(name string, _ int64) bool { return d.given[name] })
-	return cluster.DiskUsage{DiskActivity: activity, Changed: changed, Outside: slices.Clone(d.outside), Lost: lost}
+	return worlds.DiskUsage{DiskActivity: activity, Changed: changed, Outside: slices.Clone(d.outside), Lost: lost}
 }
 
 // Files returns the files to write before a program runs: its Init.Files and its Files.
@@ -90,7 +91,7 @@ func (d *Dir) Write(files map[string][]byte) error {
 
 // Collect implements cluster.Cluster's Collect for this directory.
 func (d *Dir) Collect(ctx context.Context, dir string, patterns []string) (err error) {
-	into, err := collect.Into(dir, d.path, cluster.CollectLimit, patterns...)
+	into, err := collect.Into(dir, d.path, worlds.CollectLimit, patterns...)
 	if err != nil {
 		return err
 	}

@@ -15,11 +15,11 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const (
-	sector = cluster.Sector
+	sector = worlds.Sector
 	bulk   = 256 * sector // the most bytes that are read at once
 )
 
@@ -249,7 +249,7 @@ func (c *Content) Lose(keep func() bool, keptNames int64) error {
 		if kept {
 			c.synced = max(c.synced, min((i+1)*sector, longest))
 		} else {
-			c.meter.Add(cluster.DiskActivity{BytesDropped: min(max(c.length-i*sector, 0), sector)})
+			c.meter.Add(worlds.DiskActivity{BytesDropped: min(max(c.length-i*sector, 0), sector)})
 		}
 		return kept
 	})

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Disk applies the crash model and the disk faults to a Tree. A file system reports each operation
@@ -88,7 +89,7 @@ func (d *Disk) SetSource(source rand.Source) {
 }
 
 // Activity returns what has happened to the disk.
-func (d *Disk) Activity() cluster.DiskActivity { return d.meter.Activity() }
+func (d *Disk) Activity() worlds.DiskActivity { return d.meter.Activity() }
 
 // Close closes all files and leaves the tree as processes last saw it.
 func (d *Disk) Close() {
@@ -135,7 +136,7 @@ func (d *Disk) Harm(harm cluster.Harm) error {
 		d.forget()
 		clear(d.layouts)
 		removed, err := d.tree.Wipe()
-		d.meter.Add(cluster.DiskActivity{BytesDropped: removed})
+		d.meter.Add(worlds.DiskActivity{BytesDropped: removed})
 		return err
 	}
 	return nil
@@ -202,7 +203,7 @@ func (d *Disk) changedInode(id uint64, kind metadata) {
 
 // noSpace counts a failure and returns its error.
 func (d *Disk) noSpace() error {
-	d.meter.Add(cluster.DiskActivity{Failed: 1})
+	d.meter.Add(worlds.DiskActivity{Failed: 1})
 	return syscall.ENOSPC
 }
 
@@ -214,7 +215,7 @@ func (d *Disk) refuse(by ...cluster.Harm) error {
 	if !slices.Contains(by, d.activeFault().harm) {
 		return nil
 	}
-	d.meter.Add(cluster.DiskActivity{Failed: 1})
+	d.meter.Add(worlds.DiskActivity{Failed: 1})
 	return syscall.EIO
 }
 
@@ -274,7 +275,7 @@ func (d *Disk) SyncDelay() time.Duration {
 	defer d.mu.Unlock()
 	delay := d.fault.harm.SyncDelay()
 	if delay > 0 {
-		d.meter.Add(cluster.DiskActivity{Delayed: 1})
+		d.meter.Add(worlds.DiskActivity{Delayed: 1})
 	}
 	return delay
 }
@@ -315,7 +316,7 @@ func (d *Disk) lose(torn bool, names int64) error {
 	}
 	undone, committed, err := d.journal.undoAfter(names)
 	d.meter.SetLost(append(lost, undone...))
-	d.meter.Add(cluster.DiskActivity{CommittedNamesLost: committed})
+	d.meter.Add(worlds.DiskActivity{CommittedNamesLost: committed})
 	d.forget()
 	return errors.Join(append(errs, err)...)
 }

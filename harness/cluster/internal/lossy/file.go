@@ -4,7 +4,7 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 // A File is a regular file that is open or not synced. Reads go to its Backing, after
@@ -145,7 +145,7 @@ func (f *File) Changing(from, to int64) error {
 	defer f.mu.Unlock()
 	f.disk.meter.Wrote(int(to - from))
 	f.disk.changedInode(f.id, attributes)
-	f.content.remember(from, to, phrases.MappedMemory)
+	f.content.remember(from, to, marks.MappedMemory)
 	return f.content.touch(from, to, false)
 }
 

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
 // A Change is the creation, removal or renaming of a name.
@@ -190,7 +190,7 @@ func (j *journal) undoAfter(number int64) (undone []string, committed int64, err
 		if c.number <= j.committed {
 			committed++
 		}
-		undone = append(undone, phrases.UndoneChange(c.Text, c.caller))
+		undone = append(undone, marks.UndoneChange(c.Text, c.caller))
 		err = errors.Join(err, c.Undo())
 	}
 	slices.Reverse(undone)

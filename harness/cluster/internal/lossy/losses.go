@@ -3,7 +3,7 @@ package lossy
 import (
 	"slices"
 
-	"github.com/rashomon-io/rashomon/internal/analysis/phrases"
+	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
 
@@ -99,10 +99,10 @@ func (c *Content) sumUpLosses(sectors []int64) {
 // Losses describes what the last call of Lose has discarded of the file with that name.
 func (c *Content) Losses(name string) (sentences []string) {
 	for _, l := range c.losses {
-		sentences = append(sentences, phrases.LostWrites(name, l.caller, l.written, l.lost))
+		sentences = append(sentences, marks.LostWrites(name, l.caller, l.written, l.lost))
 	}
 	if c.lostResize {
-		sentences = append(sentences, phrases.UndoneChange(name+": change of length", ""))
+		sentences = append(sentences, marks.UndoneChange(name+": change of length", ""))
 	}
 	return sentences
 }

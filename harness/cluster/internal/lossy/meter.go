@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Meter accumulates the activity of one disk. It is safe for concurrent use.
@@ -15,20 +15,20 @@ type Meter struct {
 	Spares func(caller string) bool
 
 	mu    sync.Mutex
-	total cluster.DiskActivity
+	total worlds.DiskActivity
 	lost  []string
 	names atomic.Int64
 }
 
 // Add adds to the totals.
-func (m *Meter) Add(activity cluster.DiskActivity) {
+func (m *Meter) Add(activity worlds.DiskActivity) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.total = m.total.Add(activity)
 }
 
 // Wrote counts one change that carried n bytes of file data.
-func (m *Meter) Wrote(n int) { m.Add(cluster.DiskActivity{Writes: 1, BytesWritten: int64(n)}) }
+func (m *Meter) Wrote(n int) { m.Add(worlds.DiskActivity{Writes: 1, BytesWritten: int64(n)}) }
 
 // ChangedName counts one change to a directory.
 func (m *Meter) ChangedName() {
@@ -40,7 +40,7 @@ func (m *Meter) ChangedName() {
 func (m *Meter) NameChanges() int64 { return m.names.Load() }
 
 // Activity returns the totals.
-func (m *Meter) Activity() cluster.DiskActivity {
+func (m *Meter) Activity() worlds.DiskActivity {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.total

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // Spoil flips a bit of one of the files or takes its tail away, whatever the harm says, and the
@@ -53,7 +54,7 @@ func spoil(files []*Content, harm cluster.Harm, random *rand.Rand) error {
 
 // cut shortens the file as a fault, not as a write by the node.
 func (c *Content) cut(length int64) error {
-	c.meter.Add(cluster.DiskActivity{BytesDropped: c.length - length})
+	c.meter.Add(worlds.DiskActivity{BytesDropped: c.length - length})
 	c.length, c.synced = length, min(c.synced, length)
 	c.layout.free(spanOf(blocksIn(length)*block, End))
 	return c.store.Truncate(length)
@@ -66,7 +67,7 @@ func (c *Content) flip(at int64, random *rand.Rand) error {
 		return err
 	}
 	one[0] ^= 1 << random.IntN(8)
-	c.meter.Add(cluster.DiskActivity{BitsFlipped: 1})
+	c.meter.Add(worlds.DiskActivity{BitsFlipped: 1})
 	_, err := c.store.WriteAt(one, at)
 	return err
 }

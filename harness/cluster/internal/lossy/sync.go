@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Sync is a running call of fsync or the like. It guarantees only what had changed when it began. The
@@ -117,7 +118,7 @@ func (s *Sync) Finish() error {
 	fault, err := d.activeFault(), d.checkSync()
 	if err == nil {
 		s.complete()
-		d.meter.Add(cluster.DiskActivity{Syncs: 1})
+		d.meter.Add(worlds.DiskActivity{Syncs: 1})
 		return nil
 	}
 	s.endFlushes(func(flush *Flush) {

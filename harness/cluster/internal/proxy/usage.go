@@ -1,14 +1,17 @@
 package proxy
 
-import "github.com/rashomon-io/rashomon/harness/cluster"
+import (
+	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
+)
 
 // Usage returns the traffic of each link so far. A connection, a read from a socket and the
 // reset of a connection by a cut each count as one packet.
-func (n *Network) Usage() map[cluster.Link]cluster.Usage {
-	usage := make(map[cluster.Link]cluster.Usage, len(n.links))
+func (n *Network) Usage() map[cluster.Link]worlds.Usage {
+	usage := make(map[cluster.Link]worlds.Usage, len(n.links))
 	for way, l := range n.links {
 		faulted := l.faulted.Load() // first, so that it cannot exceed the total
-		usage[way] = cluster.Usage{Total: l.packets.Load(), Faulted: faulted}
+		usage[way] = worlds.Usage{Total: l.packets.Load(), Faulted: faulted}
 	}
 	return usage
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Disk is a directory that processes see through Serve. The directory itself holds what they see.
@@ -34,7 +35,7 @@ func (d *Disk) Seed(seed uint64) { d.faults.Seed(seed) }
 
 // Activity returns what has happened to the disk since New. Writes to mapped memory are counted
 // when the kernel writes them back.
-func (d *Disk) Activity() cluster.DiskActivity { return d.faults.Activity() }
+func (d *Disk) Activity() worlds.DiskActivity { return d.faults.Activity() }
 
 // Lost describes what the last power loss has discarded.
 func (d *Disk) Lost() []string { return d.faults.Lost() }

@@ -8,7 +8,7 @@ import (
 	gofs "github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // An evidenceHandle is an open evidence file; see cluster.EvidenceSuffix. It accesses the
@@ -29,4 +29,4 @@ func (h evidenceHandle) Release(context.Context) syscall.Errno {
 }
 
 // holdsEvidence reports whether name, in the directory n, is the name of an evidence file.
-func (n *node) holdsEvidence(name string) bool { return n.IsRoot() && cluster.IsEvidence(name) }
+func (n *node) holdsEvidence(name string) bool { return n.IsRoot() && worlds.IsEvidence(name) }

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A tree implements lossy.Tree for a real directory.
@@ -115,7 +115,7 @@ func (d *tree) removeAll() error {
 	entries, err := os.ReadDir(d.dir)
 	errs := []error{err}
 	for _, entry := range entries {
-		if !cluster.IsEvidence(entry.Name()) {
+		if !worlds.IsEvidence(entry.Name()) {
 			errs = append(errs, os.RemoveAll(filepath.Join(d.dir, entry.Name())))
 		}
 	}
@@ -136,7 +136,7 @@ func (d *tree) walk(do func(path string, entry fs.DirEntry) error) error {
 		if err != nil || path == d.dir {
 			return err
 		}
-		if filepath.Dir(path) == filepath.Clean(d.dir) && cluster.IsEvidence(entry.Name()) {
+		if filepath.Dir(path) == filepath.Clean(d.dir) && worlds.IsEvidence(entry.Name()) {
 			return nil
 		}
 		return do(path, entry)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // MoveSpec describes the cluster that RunMove needs.
@@ -20,7 +21,7 @@ func RunMove(t *testing.T, c cluster.Cluster) {
 	w := world{t, c}
 	outbound := cluster.Link{From: victim, To: peer}
 	blocked := func() int64 {
-		activity, err := c.(cluster.Metered).Activity(t.Context())
+		activity, err := c.(worlds.Metered).Activity(t.Context())
 		w.must(err)
 		return activity.Links[outbound].Faulted
 	}

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A dataTree implements lossy.Tree for the data directory.
@@ -63,7 +63,7 @@ func (d dataTree) Wipe() (removed int64, _ error) {
 			removed += n.size()
 		}
 	}
-	d.data.removeChildren(func(name string) bool { return !cluster.IsEvidence(name) })
+	d.data.removeChildren(func(name string) bool { return !worlds.IsEvidence(name) })
 	d.volumes, d.wiped = nil, true
 	return removed, nil
 }
@@ -77,7 +77,7 @@ func (d dataTree) replace(dir, source *inode) error {
 type linkedCopy struct{ source, copied *inode }
 
 func (d dataTree) copyEntries(dir, source *inode, linked *[]linkedCopy) error {
-	dir.removeChildren(func(name string) bool { return !cluster.IsEvidence(name) })
+	dir.removeChildren(func(name string) bool { return !worlds.IsEvidence(name) })
 	for _, e := range source.entries {
 		if e.node.evidence {
 			continue

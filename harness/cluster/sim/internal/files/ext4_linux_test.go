@@ -18,6 +18,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // An ext4 is a real file system in an image file. Only the calling test's thread sees it mounted.
@@ -135,11 +136,11 @@ func TestCrashStatesOfExt4(t *testing.T) {
 func randomCalls(c crashDir, seed uint64, pause func()) (calls []string) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	name := func() string { return []string{"wal", "wal", "tmp", "new"}[random.IntN(4)] }
-	sectors := random.Perm(6 * blockSize / cluster.Sector)
+	sectors := random.Perm(6 * blockSize / worlds.Sector)
 	extended := false // by a write that was not synchronous
 	written, resized := false, false
 	for step := range 8 {
-		file, other, at := name(), name(), sectors[step]*cluster.Sector+random.IntN(500)
+		file, other, at := name(), name(), sectors[step]*worlds.Sector+random.IntN(500)
 		text := []byte{byte('A' + step)}
 		open := func(flags int) int { return c.open(file, unix.O_RDWR|unix.O_CREAT|flags) }
 		write := func(flags int) func() {
@@ -259,8 +260,8 @@ func TestDirectIOOfExt4(t *testing.T) {
 	onExt4(t, func(c crashDir, _ func()) (results []string) {
 		wal := c.open("wal", unix.O_RDWR|unix.O_DIRECT)
 		for _, trap := range []uintptr{unix.SYS_PREAD64, unix.SYS_PWRITE64} {
-			for _, at := range []int{0, 100, cluster.Sector, 1<<20 + 1} {
-				for _, length := range []int{0, 3, cluster.Sector, 1000, blockSize} {
+			for _, at := range []int{0, 100, worlds.Sector, 1<<20 + 1} {
+				for _, length := range []int{0, 3, worlds.Sector, 1000, blockSize} {
 					n, err := c.call(trap, wal, buffer[:length], at)
 					results = append(results, fmt.Sprintf("call %d(%d bytes, %d) = %d, %v", trap, length, at, n, err))
 				}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 func TestPowerLossKeepsOnlyWhatWasSynced(t *testing.T) {
@@ -55,7 +56,7 @@ func TestPowerLossKeepsOnlyWhatWasSynced(t *testing.T) {
 }
 
 func TestSeedDeterminesDamage(t *testing.T) {
-	text := strings.Repeat("x", 64*cluster.Sector)
+	text := strings.Repeat("x", 64*worlds.Sector)
 	for _, fault := range []cluster.Harm{cluster.Torn, cluster.Flipped, cluster.Truncated} {
 		damage := func(seed uint64) map[string]string {
 			p := newProcess(t, seed)
@@ -138,7 +139,7 @@ func TestFailedSyncIsNotRepeated(t *testing.T) {
 	p.fails(unix.EIO, unix.SYS_FSYNC, fd)
 	p.check(p.disk.Harm(cluster.Unharmed))
 	p.must(unix.SYS_FSYNC, fd)
-	p.must(unix.SYS_PWRITE64, fd, []byte("later"), cluster.Sector)
+	p.must(unix.SYS_PWRITE64, fd, []byte("later"), worlds.Sector)
 	p.restart(cluster.Unsynced)
 	p.wantTree(map[string]string{"file": "old"})
 }
@@ -196,7 +197,7 @@ func TestFaultsSpareEvidence(t *testing.T) {
 	p.fails(unix.EXDEV, unix.SYS_LINKAT, cwd, evidence, cwd, "other", 0)
 	p.fails(unix.EPERM, unix.SYS_MKDIRAT, cwd, "dir"+cluster.EvidenceSuffix, 0o700)
 	p.must(unix.SYS_UNLINKAT, cwd, evidence, 0)
-	if got := p.disk.Usage().DiskActivity; got != (cluster.DiskActivity{}) {
+	if got := p.disk.Usage().DiskActivity; got != (worlds.DiskActivity{}) {
 		t.Errorf("activity is %+v, want none", got)
 	}
 }

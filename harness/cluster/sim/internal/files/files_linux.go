@@ -22,6 +22,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/datadir"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Config describes a node's disk.
@@ -121,7 +122,7 @@ func (d *Disk) Harm(harm cluster.Harm) error {
 }
 
 // Usage returns what has happened to the disk.
-func (d *Disk) Usage() cluster.DiskUsage {
+func (d *Disk) Usage() worlds.DiskUsage {
 	_ = d.absorbAll() // the next Harm, Collect or Start reports it
 	return d.programs.Usage(d.faults.Activity(), d.changed.Scan(), d.faults.Lost())
 }
@@ -143,7 +144,7 @@ func (d *Disk) Collect(ctx context.Context, dir string, patterns []string) (err 
 	if err := d.absorbAll(); err != nil {
 		return err
 	}
-	into, err := collect.Into(dir, d.data.path(), cluster.CollectLimit, patterns...)
+	into, err := collect.Into(dir, d.data.path(), worlds.CollectLimit, patterns...)
 	if err != nil {
 		return err
 	}

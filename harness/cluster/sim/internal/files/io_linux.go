@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/internal/lossy"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim/internal/syscalls"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const (
@@ -35,7 +35,7 @@ func (f *openFile) isPipe() bool { return f.node.kind() == unix.S_IFIFO }
 // the device's sector (open(2)). The address is not checked, which ext4 in Linux 6.18 does not require
 // either, because addresses must not affect a run.
 func (f *openFile) misaligned(at int64, length int) bool {
-	return f.flags&unix.O_DIRECT != 0 && (at%cluster.Sector != 0 || length%cluster.Sector != 0)
+	return f.flags&unix.O_DIRECT != 0 && (at%worlds.Sector != 0 || length%worlds.Sector != 0)
 }
 
 func (f *openFile) read(p []byte, at int64) (int, error) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const readWrite = unix.PROT_READ | unix.PROT_WRITE
@@ -200,8 +201,8 @@ func TestMappedFileAgainstModel(t *testing.T) {
 		if len(got) != len(durable) {
 			t.Fatalf("seed %d: got %d bytes, want %d", seed, len(got), len(durable))
 		}
-		for from := 0; from < len(got); from += cluster.Sector {
-			to := min(from+cluster.Sector, len(got))
+		for from := 0; from < len(got); from += worlds.Sector {
+			to := min(from+worlds.Sector, len(got))
 			if got[from:to] != string(durable[from:to]) && (fault != cluster.Torn || got[from:to] != string(seen[from:to])) {
 				t.Fatalf("seed %d: the sector at %d is wrong after the fault %s", seed, from, fault)
 			}

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const maxSymlinks = 40
@@ -23,7 +23,7 @@ func (l location) path() string { return path.Join(l.dir.path(), l.name) }
 
 func (l location) isDots() bool { return l.name == "." || l.name == ".." }
 
-func (l location) isEvidence() bool { return l.dir == l.dir.disk.data && cluster.IsEvidence(l.name) }
+func (l location) isEvidence() bool { return l.dir == l.dir.disk.data && worlds.IsEvidence(l.name) }
 
 // isMountPoint reports whether the location is the top directory of a zone.
 func (l location) isMountPoint() bool { return l.node != nil && l.node.zone != l.dir.zone }

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // scanSize is how much of a real file is compared at once.
@@ -60,17 +60,17 @@ func (s shadow) difference(number int64, p []byte) (from, to int) {
 		return 0, 0
 	}
 	same := func(at int) bool {
-		end := min(at+cluster.Sector, len(p))
+		end := min(at+worlds.Sector, len(p))
 		return bytes.Equal(p[at:end], known[at:end])
 	}
 	for same(from) {
-		from += cluster.Sector
+		from += worlds.Sector
 	}
-	last := (len(p) - 1) / cluster.Sector * cluster.Sector
+	last := (len(p) - 1) / worlds.Sector * worlds.Sector
 	for same(last) {
-		last -= cluster.Sector
+		last -= worlds.Sector
 	}
-	return from, min(last+cluster.Sector, len(p))
+	return from, min(last+worlds.Sector, len(p))
 }
 
 // updateShadow copies a range of the real file to the shadow. Both ends are multiples of blockSize, or

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/targets/async"
 	"github.com/rashomon-io/rashomon/targets/lww"
@@ -53,7 +54,7 @@ func TestPanic(t *testing.T) {
 	again := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestPanic$")
 	again.Env = append(os.Environ(), variable+"="+dir)
 	said, err := again.CombinedOutput()
-	if err == nil || !strings.Contains(string(said), "panic: out of luck") || !strings.Contains(string(said), "{"+cluster.NodeLabel+": n") {
+	if err == nil || !strings.Contains(string(said), "panic: out of luck") || !strings.Contains(string(said), "{"+worlds.NodeLabel+": n") {
 		t.Errorf("error %v; it said:\n%s", err, said)
 	}
 	run, err := history.ReadRun(dir)

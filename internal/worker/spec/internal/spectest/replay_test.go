@@ -17,8 +17,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 	"github.com/rashomon-io/rashomon/reports"
 	"github.com/rashomon-io/rashomon/targets/paxos"
 	"github.com/rashomon-io/rashomon/targets/raft"
@@ -27,7 +29,7 @@ import (
 // repeatingWorld claims to be deterministic, or not, whatever the runtime. Package overlay tests that
 // equal trials then have equal histories.
 type repeatingWorld struct {
-	cluster.Virtual
+	worlds.Virtual
 	repeats bool
 }
 
@@ -72,7 +74,7 @@ func TestReplay(t *testing.T) {
 		Settings: map[string]string{batch.Name: batch.Values[1]}, SyncTime: 2 * time.Millisecond,
 	})
 	result.Violations = []anomaly.Violation{{Anomaly: anomaly.StaleRead}} // as if it had a bug that is now fixed
-	if err := history.WriteJSON(filepath.Join(first.Dir, history.ResultFile), result); err != nil {
+	if err := runfiles.WriteJSON(filepath.Join(first.Dir, history.ResultFile), result); err != nil {
 		t.Fatal(err)
 	}
 
@@ -105,7 +107,7 @@ func TestReplay(t *testing.T) {
 	t.Run("keeps the recorded faults as its plan if a setting changes", func(t *testing.T) {
 		again, _ := replayIn(t, true, spec.Trial{Replay: first.Dir, Rate: 50})
 		want, _ := os.ReadFile(filepath.Join(first.Dir, history.NemesisFile))
-		got, err := os.ReadFile(filepath.Join(again.Dir, history.PlanDir, history.NemesisFile))
+		got, err := os.ReadFile(filepath.Join(again.Dir, runfiles.PlanDir, history.NemesisFile))
 		if err != nil || !bytes.Equal(got, want) || again.Manifest.RatePerSecond != 50 {
 			t.Errorf("rate %v, error %v, plan:\n%s", again.Manifest.RatePerSecond, err, got)
 		}
@@ -120,7 +122,7 @@ func TestReplay(t *testing.T) {
 			}
 		}
 		dir := t.TempDir()
-		if err := history.WriteRun(dir, &edited); err != nil {
+		if err := runfiles.WriteRun(dir, &edited); err != nil {
 			t.Fatal(err)
 		}
 		if again, _ := replayIn(t, true, spec.Trial{Replay: dir}); again.Manifest.Nemesis != "none" {

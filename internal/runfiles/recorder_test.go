@@ -1,4 +1,4 @@
-package history
+package runfiles
 
 import (
 	"bytes"
@@ -19,6 +19,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	. "github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 
@@ -462,4 +463,12 @@ type slowDisk struct{ memory }
 func (d *slowDisk) Write(text []byte) (int, error) {
 	time.Sleep(time.Minute)
 	return d.memory.Write(text)
+}
+
+// staleRead has an operation of each outcome.
+var staleRead = []Operation{
+	{Process: 0, Node: "n1", Kind: Write, Key: "x", Input: Ints(1), Invoke: 1e6, Complete: 2e6, Outcome: OK},
+	{Process: 1, Node: "n2", Kind: Read, Key: "x", Invoke: 3e6, Complete: 4e6, Outcome: OK},
+	{Process: 2, Node: "n3", Kind: CompareAndSet, Key: "x", Input: Ints(7, 8), Output: Ints(1), Invoke: 3.5e6, Complete: 4.1e6, Outcome: Fail},
+	{Process: 0, Node: "n1", Kind: Write, Key: "x", Input: Ints(2), Invoke: 5e6, Complete: 9e6, Outcome: Info, Error: "connection reset by peer"},
 }

@@ -1,4 +1,4 @@
-package history
+package runfiles
 
 import (
 	"bufio"
@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	. "github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 

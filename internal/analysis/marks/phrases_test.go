@@ -1,6 +1,8 @@
-package phrases
+package marks
 
-import "testing"
+import (
+	"testing"
+)
 
 func TestLossesAreReadBack(t *testing.T) {
 	const caller = "main.save (state.go:31)"

@@ -1,4 +1,4 @@
-package history
+package runfiles
 
 import (
 	"bufio"
@@ -15,8 +15,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
+
+// Annotate makes Event call f with each Inject and Heal event after setting its Time and before
+// writing it. Calls of f may overlap. Annotate must be called before the first Event.
+func (r *Recorder) Annotate(f func(*history.Event)) { r.annotate = f }
 
 // A Recorder streams a history to disk while many workers make it.
 //
@@ -63,7 +68,7 @@ import (
 // lanes fill up.
 type Recorder struct {
 	base     time.Time
-	annotate func(*Event) // nil if there is none
+	annotate func(*history.Event) // nil if there is none
 
 	lanesMu  sync.Mutex // held for a whole cut: a lane joins before or after it
 	lanes    []*Lane
@@ -104,9 +109,9 @@ const (
 // its own.
 type Observer interface {
 	// Invoke tells of an invocation; what belongs to the completion is zero.
-	Invoke(op *Operation)
+	Invoke(op *history.Operation)
 	// Complete tells of a completion; what belongs to the invocation is set, too.
-	Complete(op *Operation)
+	Complete(op *history.Operation)
 }
 
 // A file is an *os.File, or one that fails in a test.
@@ -119,15 +124,15 @@ type file interface {
 // NewRecorder creates history.jsonl and nemesis.jsonl in dir, neither of which
 // may exist, and starts the clock. The Recorder must be closed.
 func NewRecorder(dir string) (*Recorder, error) {
-	history, err := create(dir, HistoryFile)
+	operations, err := create(dir, history.HistoryFile)
 	if err != nil {
 		return nil, err
 	}
-	nemesis, err := create(dir, NemesisFile)
+	nemesis, err := create(dir, history.NemesisFile)
 	if err != nil {
-		return nil, errors.Join(err, history.Close())
+		return nil, errors.Join(err, operations.Close())
 	}
-	return newRecorder(history, nemesis), nil
+	return newRecorder(operations, nemesis), nil
 }
 
 // create never overwrites: a history is the product of a run.
@@ -188,10 +193,10 @@ func (r *Recorder) shutDown() error {
 	r.out.Write(appendEnd(nil, r.next()))
 	r.flush()
 	if err := errors.Join(r.history.Sync(), r.history.Close()); err != nil {
-		r.fail(HistoryFile, err)
+		r.fail(history.HistoryFile, err)
 	}
 	if err := errors.Join(r.nemesis.Sync(), r.nemesis.Close()); err != nil {
-		r.fail(NemesisFile, err)
+		r.fail(history.NemesisFile, err)
 	}
 	return r.Err()
 }
@@ -206,8 +211,8 @@ func (r *Recorder) Observe(o Observer) {
 
 // Event writes a line to nemesis.jsonl, at once. A zero Time becomes the
 // present. It may be called concurrently.
-func (r *Recorder) Event(e Event) {
-	if r.annotate != nil && (e.Type == Inject || e.Type == Heal) {
+func (r *Recorder) Event(e history.Event) {
+	if r.annotate != nil && (e.Type == history.Inject || e.Type == history.Heal) {
 		if e.Time == 0 {
 			e.Time = r.Now()
 		}
@@ -222,7 +227,7 @@ func (r *Recorder) Event(e Event) {
 		e.Time = r.Now()
 	}
 	limit := errorLimit
-	if e.Type == Crash || e.Type == Logged {
+	if e.Type == history.Crash || e.Type == history.Logged {
 		limit = quoteLimit
 	}
 	e.Reason = clip(e.Reason, limit)
@@ -230,7 +235,7 @@ func (r *Recorder) Event(e Event) {
 	encoder.SetEscapeHTML(false) // links read n1>n2
 	if err := encoder.Encode(e); err != nil {
 		r.nemesisCut = true
-		r.fail(NemesisFile, err)
+		r.fail(history.NemesisFile, err)
 	}
 }
 
@@ -260,7 +265,7 @@ type Lane struct {
 
 // Invoke stamps op.Invoke and records the invocation. Call it before the
 // client.
-func (l *Lane) Invoke(op *Operation) {
+func (l *Lane) Invoke(op *history.Operation) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.awaitRoom()
@@ -268,8 +273,8 @@ func (l *Lane) Invoke(op *Operation) {
 	l.text = appendInvoke(l.text, op)
 	l.mark(op.Invoke)
 	if l.observed {
-		l.told = append(l.told, &Operation{
-			Process: op.Process, Node: op.Node, Kind: op.Kind, Key: op.Key, Input: op.Input.clone(), Invoke: op.Invoke,
+		l.told = append(l.told, &history.Operation{
+			Process: op.Process, Node: op.Node, Kind: op.Kind, Key: op.Key, Input: clone(op.Input), Invoke: op.Invoke,
 		})
 	}
 }
@@ -277,7 +282,7 @@ func (l *Lane) Invoke(op *Operation) {
 // Complete stamps op.Complete and records the completion: Outcome, Output and
 // the first 300 bytes of Error. Call it after the client has returned or has
 // been given up.
-func (l *Lane) Complete(op *Operation) {
+func (l *Lane) Complete(op *history.Operation) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.awaitRoom()
@@ -286,7 +291,7 @@ func (l *Lane) Complete(op *Operation) {
 	l.mark(op.Complete)
 	if l.observed {
 		told := *op
-		told.Input, told.Output = op.Input.clone(), op.Output.clone()
+		told.Input, told.Output = clone(op.Input), clone(op.Output)
 		l.told = append(l.told, &told)
 	}
 }
@@ -325,7 +330,7 @@ func (r *Recorder) next() time.Duration {
 type batch struct {
 	text  []byte
 	marks []mark
-	told  []*Operation // what the lines say, if there is an observer
+	told  []*history.Operation // what the lines say, if there is an observer
 }
 
 // A mark is a line's stamp, and where the line ends in a batch's text.
@@ -359,7 +364,7 @@ func (r *Recorder) collectUntilClosing() {
 // syncEarly lets the disk work while the history goes on, so that Close need not wait long.
 func (r *Recorder) syncEarly() {
 	if err := r.history.Sync(); err != nil { // is not told again
-		r.fail(HistoryFile, err)
+		r.fail(history.HistoryFile, err)
 	}
 	r.syncing.Store(false)
 }
@@ -404,7 +409,7 @@ func (r *Recorder) cut() []*Lane {
 
 func (r *Recorder) flush() {
 	if err := r.out.Flush(); err != nil {
-		r.fail(HistoryFile, err)
+		r.fail(history.HistoryFile, err)
 	}
 }
 
@@ -450,19 +455,31 @@ func (s *sources) mergeTo(w io.Writer) {
 }
 
 // told returns what the observer is to be told, ordered by stamps.
-func (s sources) told() []*Operation {
-	all := xslices.FlatMap(s, func(source *source) []*Operation { return source.batch.told })
-	stamp := func(op *Operation) time.Duration { return max(op.Invoke, op.Complete) }
-	slices.SortFunc(all, func(a, b *Operation) int { return cmp.Compare(stamp(a), stamp(b)) })
+func (s sources) told() []*history.Operation {
+	all := xslices.FlatMap(s, func(source *source) []*history.Operation { return source.batch.told })
+	stamp := func(op *history.Operation) time.Duration { return max(op.Invoke, op.Complete) }
+	slices.SortFunc(all, func(a, b *history.Operation) int { return cmp.Compare(stamp(a), stamp(b)) })
 	return all
 }
 
-func (s sources) Len() int           { return len(s) }
+func (s sources) Len() int { return len(s) }
+
 func (s sources) Less(i, j int) bool { return cmp.Less(s[i].stamp(), s[j].stamp()) }
-func (s sources) Swap(i, j int)      { s[i], s[j] = s[j], s[i] }
-func (s *sources) Push(x any)        { *s = append(*s, x.(*source)) }
+
+func (s sources) Swap(i, j int) { s[i], s[j] = s[j], s[i] }
+
+func (s *sources) Push(x any) { *s = append(*s, x.(*source)) }
+
 func (s *sources) Pop() any {
 	last := (*s)[len(*s)-1]
 	*s = (*s)[:len(*s)-1]
 	return last
+}
+
+// clone returns a value that shares no integers with v.
+func clone(v history.Value) history.Value {
+	if !v.IsInts() {
+		return v
+	}
+	return history.Ints(slices.Clone(v.Ints())...)
 }

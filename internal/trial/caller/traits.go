@@ -1,17 +1,15 @@
-// Package traits has the properties of a harness.Target that only its description can declare. As exported fields, they
-// would be promised to users who have no use for them.
-package traits
+package caller
 
-// Traits are embedded in harness.Target. They are zero in one that is written by hand.
-type Traits struct{ declared Declared }
+// A TraitsHolder is embedded in harness.Target, so that users cannot name its [Traits].
+type TraitsHolder struct{ declared Traits }
 
-func (t *Traits) traits() *Declared { return &t.declared }
+func (t *TraitsHolder) traits() *Traits { return &t.declared }
 
-// Of returns the traits of a *harness.Target.
-func Of(target interface{ traits() *Declared }) *Declared { return target.traits() }
+// TraitsOf returns the traits of a *harness.Target.
+func TraitsOf(target interface{ traits() *Traits }) *Traits { return target.traits() }
 
-// Declared are the properties.
-type Declared struct {
+// Traits are the properties of a target that only its description can declare. They are zero in one that is written by hand.
+type Traits struct {
 	// WorldFollowsFaults lets a trial replace the default world with one that can inject its faults.
 	WorldFollowsFaults bool
 	// OfSystem means that the target is a rashomontest.System, so advice names the fields of that.

@@ -1,6 +1,8 @@
-package phrases
+package marks
 
-import "strings"
+import (
+	"strings"
+)
 
 const via = "via "
 

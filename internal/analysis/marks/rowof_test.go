@@ -1,4 +1,4 @@
-package rowof
+package marks
 
 import (
 	"slices"
@@ -12,8 +12,8 @@ func TestBuiltInFamiliesHaveTheirRows(t *testing.T) {
 	surfaces := []history.Surface{history.OnNodes, history.OnLinks, history.OnClocks, history.OnMembers}
 	counters := []history.Counter{"", history.BytesDropped, history.BitsFlipped, history.FailedCalls, history.DelayedSyncs}
 	for i, f := range history.Families {
-		if Family(f) != family.All[i] {
-			t.Errorf("%s has the row %+v", f.Name, Family(f))
+		if RowOf(f) != family.All[i] {
+			t.Errorf("%s has the row %+v", f.Name, RowOf(f))
 		}
 		if !slices.Contains(surfaces, f.On) || !slices.Contains(counters, f.DiskEffect()) {
 			t.Errorf("%s acts on %q and counts %q, which package history must know", f.Name, f.On, f.DiskEffect())
@@ -24,7 +24,7 @@ func TestBuiltInFamiliesHaveTheirRows(t *testing.T) {
 func TestACustomFamilyGetsADefaultRow(t *testing.T) {
 	replaceable := family.Names(func(row *family.Row) bool { return row.Replaceable })
 	for _, name := range append(replaceable, "flush") {
-		row := Family(history.Event{Family: name, Own: &history.Family{Ends: true, Exits: true}}.Of())
+		row := RowOf(history.Event{Family: name, Own: &history.Family{Ends: true, Exits: true}}.Of())
 		if !row.Custom || row.Name != name || !row.LosesSyncedData() {
 			t.Errorf("%s lacks what its event states: %+v", name, row)
 		}

@@ -1,4 +1,4 @@
-package phrases
+package marks
 
 import (
 	"fmt"
@@ -6,8 +6,6 @@ import (
 
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 )
-
-// This file has the sentences of history.Activity.Lost, such as "n1 log: 8 bytes written by main.save, never synced, lost".
 
 // MappedMemory stands for the caller of a write that no call has made. Stored traces have it in this form.
 const MappedMemory = " to mapped memory"

@@ -1,12 +1,14 @@
-// Package heartbeat says with which operations a workload can be observed at a steady pace. Package workloads provides
-// them, and package harness issues them.
-package heartbeat
+package capability
 
-import "github.com/rashomon-io/rashomon/harness/history"
+import (
+	"reflect"
 
-// A Plan has the observations of one trial. Its functions may be called concurrently. A slot is the index of a
+	"github.com/rashomon-io/rashomon/harness/history"
+)
+
+// A Heartbeat has the operations with which one trial observes a workload at a steady pace. Its functions may be called concurrently. A slot is the index of a
 // serving node.
-type Plan struct {
+type Heartbeat struct {
 	// Update returns an update of a slot's data, which lives for the whole trial. The value is unique in the trial.
 	Update func(slot int, value int64) history.Operation
 	// Read returns a read of that data through a node.
@@ -37,17 +39,20 @@ type Change struct {
 	Removes bool
 }
 
-// A Source is a built-in workload whose row has a heartbeat, or a user's type that embeds one.
-type Source interface {
-	// HeartbeatPlan returns the plan for one trial of the outer workload. It returns nil if the settings leave no harmless
-	// operations, or if outer only embeds the receiver: its checks may then expect only its own operations.
-	HeartbeatPlan(outer any) *Plan
+// heartbeats has a function for each type of workload that can be observed.
+var heartbeats = map[reflect.Type]func(workload any) *Heartbeat{}
+
+// AddHeartbeat declares the heartbeat of the workloads of type W. It must be called during initialization. A type that only
+// embeds a W has none, because its checks may expect only its own operations.
+func AddHeartbeat[W any](of func(W) *Heartbeat) {
+	heartbeats[reflect.TypeFor[W]()] = func(workload any) *Heartbeat { return of(workload.(W)) }
 }
 
-// For returns the plan for a trial of the workload, or nil if it has none.
-func For(workload any) *Plan {
-	if source, ok := workload.(Source); ok {
-		return source.HeartbeatPlan(workload)
+// HeartbeatOf returns the heartbeat for one trial of the workload. It returns nil if the workload has none, or if its
+// settings leave no harmless operations.
+func HeartbeatOf(workload any) *Heartbeat {
+	if of := heartbeats[reflect.TypeOf(workload)]; of != nil {
+		return of(workload)
 	}
 	return nil
 }

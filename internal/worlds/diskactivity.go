@@ -1,4 +1,4 @@
-package cluster
+package worlds
 
 // DiskActivity counts what a node did to its fault-injecting disk, and what faults did to it.
 // The counts are cumulative over the life of the disk, including restarts of the node.

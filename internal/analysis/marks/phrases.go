@@ -1,6 +1,4 @@
-// Package phrases has the texts that a run's files store as the only form of a value, so that other code must read them back.
-// Each writer is beside its reader. Stored runs stay readable, so the words that a reader looks for must not change.
-package phrases
+package marks
 
 import (
 	"fmt"

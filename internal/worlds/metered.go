@@ -1,11 +1,15 @@
-package cluster
+package worlds
 
-import "context"
+import (
+	"context"
+
+	"github.com/rashomon-io/rashomon/harness/cluster"
+)
 
 // A Metered is a Cluster that counts how its nodes use the things that faults act on. A trial
 // uses the counts as evidence that its faults reached the system.
 type Metered interface {
-	Cluster
+	cluster.Cluster
 	// Activity returns cumulative counts. Only differences between two calls are meaningful:
 	// a world may start counting at the first call.
 	Activity(context.Context) (Activity, error)
@@ -16,11 +20,11 @@ type Metered interface {
 type Activity struct {
 	// Links counts packets. A TCP proxy counts each connection and each read from a socket
 	// as one packet.
-	Links map[Link]Usage
+	Links map[cluster.Link]Usage
 	// Clocks counts reads of each node's wall clock.
-	Clocks map[Node]Usage
+	Clocks map[cluster.Node]Usage
 	// Disks describes each node's fault-injecting disk.
-	Disks map[Node]DiskUsage
+	Disks map[cluster.Node]DiskUsage
 }
 
 // Usage counts the uses of a link or a clock.
