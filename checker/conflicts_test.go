@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 )
 
 func TestUnknownConflictsNameTheirAnswer(t *testing.T) {

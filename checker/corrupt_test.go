@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/guarantees"
-	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/corrupt"
+	"github.com/rashomon-io/rashomon/internal/analysis/guarantees"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 )
 
 // withError parses a history and gives err to its operations of unknown outcome.

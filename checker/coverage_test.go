@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 )
 
 // An anomaly that the claim admits says nothing about faults that missed the system.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/guarantees"
-	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/guarantees"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/guarantees"
 )
 
 func TestJudgement(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/rashomon-io/rashomon/checker/guarantees"
-	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/guarantees"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 )
 
 // bare parses a history whose lines are separated by semicolons. A line "final N" starts the

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 )
 
 func TestViolationNamesTheRuleForFileNames(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )

@@ -8,13 +8,13 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/checker/internal/court"
 	"github.com/rashomon-io/rashomon/checker/internal/models/model"
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/guarantees"
 	"github.com/rashomon-io/rashomon/internal/analysis/replicas"
+	"github.com/rashomon-io/rashomon/internal/analysis/statistics"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 

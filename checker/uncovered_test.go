@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 )
 
 // In these runs, a write also returns the old value, as a swap does.

@@ -40,7 +40,7 @@ var raceModules = []string{"github.com/florianl/go-nfqueue/v2", "github.com/goog
 
 // userPackages are those that users' tests import.
 var userPackages = []string{
-	"rashomontest", "rashomontest/containers", "checker", "checker/guarantees", "nemesis", "workloads",
+	"rashomontest", "rashomontest/containers", "checker", "internal/analysis/guarantees", "nemesis", "workloads",
 	"harness", "harness/assert", "harness/history",
 	"harness/cluster/attach", "harness/cluster/docker", "harness/cluster/netns", "harness/cluster/process",
 	"harness/cluster/sim", "reports/runreport",

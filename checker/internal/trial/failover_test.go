@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/statistics"
 )
 
 func TestNoFailoverIsExpectedOfTheOnlyCandidate(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
+	"github.com/rashomon-io/rashomon/internal/analysis/statistics"
 )
 
 // NeverBegun returns a sentence for each phase of the workload's plan, and each kind of operation that it declares, that

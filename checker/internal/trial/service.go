@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/statistics"
 )
 
 // Operations must succeed between the faults if there are at least minFaults, spread over minSpan.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
+	"github.com/rashomon-io/rashomon/internal/analysis/statistics"
 )
 
 // addService adds a row with the longest outage and the greatest lag.

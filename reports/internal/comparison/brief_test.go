@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/guarantees"
+	"github.com/rashomon-io/rashomon/internal/analysis/guarantees"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 )
 

@@ -1,6 +1,6 @@
 package view
 
-import "github.com/rashomon-io/rashomon/checker/statistics"
+import "github.com/rashomon-io/rashomon/internal/analysis/statistics"
 
 // ErrorHeader heads errorRows.
 var ErrorHeader = []string{"errors", "operation", "outcome", "example"}

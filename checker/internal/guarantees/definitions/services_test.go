@@ -10,8 +10,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/checker/guarantees"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/guarantees"
 	"github.com/rashomon-io/rashomon/internal/analysis/leadership"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 )

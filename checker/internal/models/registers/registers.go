@@ -16,9 +16,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker/internal/models/search"
 	"github.com/rashomon-io/rashomon/checker/internal/models/zones"
 	"github.com/rashomon-io/rashomon/checker/internal/sentence"
-	"github.com/rashomon-io/rashomon/checker/statistics"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
+	"github.com/rashomon-io/rashomon/internal/analysis/statistics"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/rashomon-io/rashomon/checker/internal/models/register"
-	"github.com/rashomon-io/rashomon/checker/internal/script"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 )
 
 // porcupineSays judges steps with a model of its own, and no preprocessing.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 )
 
 // draw returns a few steps on a counter or three accounts. They ran in some order, and then one read may be changed.

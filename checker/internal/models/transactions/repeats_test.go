@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/internal/court"
-	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 )
 
 // shown maps the digit that a transaction writes to the text that its history has instead.

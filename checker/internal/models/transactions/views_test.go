@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rashomon-io/rashomon/checker/internal/script"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/script"
 )
 
 // A look is a step of a transaction that may use a key again and again.
