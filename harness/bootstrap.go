@@ -9,9 +9,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/live"
+	"github.com/rashomon-io/rashomon/internal/trial/listening"
 	"golang.org/x/sync/errgroup"
 )
 

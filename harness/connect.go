@@ -8,7 +8,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
-	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/internal/trial/guard"
 )
 
 // A Connector is a [Client] that takes long to become usable, for example because it starts a

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/internal/listening"
+	"github.com/rashomon-io/rashomon/internal/trial/listening"
 )
 
 // gracefulStop is how long an examination lets a dependency take to exit.

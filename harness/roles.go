@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/harness/internal/listening"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/node/portlinks"
+	"github.com/rashomon-io/rashomon/internal/trial/listening"
 	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 

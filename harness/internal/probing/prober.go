@@ -15,11 +15,11 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/assertions"
-	"github.com/rashomon-io/rashomon/harness/internal/guard"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
 	"github.com/rashomon-io/rashomon/internal/runfiles"
+	"github.com/rashomon-io/rashomon/internal/trial/guard"
 )
 
 // A Prober compares the replicas at the end of a trial, and writes everything that was probed.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/guard"
+	"github.com/rashomon-io/rashomon/internal/trial/guard"
 )
 
 // maxProbeText is the length in bytes above which a hash or a group's name is hashed.
