@@ -14,20 +14,17 @@ func (t *trialPlan) leaderOnlySetting() string {
 	return "leader-only: true (Target.LeaderOnly)"
 }
 
-// listenAdvice returns a function that says what to do if no simulated node listens on a port, which is "" for the
+// listenAdvice says what to do if no simulated node listens on a port, which is "" for the
 // main one. Embedded means that a node is a Program.Main.
-func (t *trialPlan) listenAdvice(embedded bool) func(port string) string {
+func listenAdvice(ofSystem, embedded bool, port string) string {
 	const loopback = "if the server listens only on 127.0.0.1, make it use the whole address that it is given, or "
-	ofSystem := caller.TraitsOf(&t.Target).OfSystem
-	return func(port string) string {
-		switch {
-		case embedded:
-			return "Main must listen on " + listenField(ofSystem, port) + ", because faults reach only messages that cross the network"
-		case ofSystem:
-			return loopback + "set System.World to process.World()"
-		}
-		return loopback + "run it in the process world"
+	switch {
+	case embedded:
+		return "Main must listen on " + listenField(ofSystem, port) + ", because faults reach only messages that cross the network"
+	case ofSystem:
+		return loopback + "set System.World to process.World()"
 	}
+	return loopback + "run it in the process world"
 }
 
 // listenField names the field in which a Main function gets the address of a port.

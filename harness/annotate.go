@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/coverage"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/harness/internal/phases"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
@@ -20,13 +21,13 @@ type annotator struct {
 	members *membership.Cluster
 	meter   *coverage.Meter
 	prober  *probing.Prober
-	drivers *driverLoad // nil if the target has none
+	drivers *phases.Drivers // nil if the target has none
 }
 
 func (a annotator) annotate(ctx context.Context, e *history.Event) {
 	a.meter.Annotate(ctx, e)
 	if a.drivers != nil {
-		a.drivers.firstTraffic()
+		a.drivers.FirstTraffic()
 	}
 	a.noteFailedAssertions(ctx, e)
 	network, ok := cluster.As[interface{ LongestBackoff() time.Duration }](a.members)

@@ -2,19 +2,28 @@ package harness
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
+	"github.com/rashomon-io/rashomon/harness/internal/course"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
+	"github.com/rashomon-io/rashomon/harness/internal/gate"
+	"github.com/rashomon-io/rashomon/harness/internal/leading"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/harness/internal/membership"
+	"github.com/rashomon-io/rashomon/harness/internal/pacer"
+	"github.com/rashomon-io/rashomon/harness/internal/phases"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
 	"github.com/rashomon-io/rashomon/internal/analysis/backoff"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
 	"github.com/rashomon-io/rashomon/internal/node/aging"
+	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
 // assemble creates the components that need the recorder, and gives each what it needs of the trial.
@@ -26,7 +35,7 @@ func (r *run) assemble() {
 		LogFiles: target.LogFiles, IgnoreLogs: target.IgnoreLogs,
 		ReplicatedFiles: target.ReplicatedLog.Files, ReadReplicated: target.ReplicatedLog.Read, Logbook: evidence.NewLogbook(),
 	}
-	if target.Elected != nil && target.Elected.SubexpIndex(shardGroup) <= 0 {
+	if target.Elected != nil && target.Elected.SubexpIndex(leading.ShardGroup) <= 0 {
 		r.evidence.Elected = target.Elected
 	}
 
@@ -37,17 +46,17 @@ func (r *run) assemble() {
 	if r.sampler != nil {
 		injector = r.sampler.Notify(injector)
 	}
-	r.gated = gated{ungated{r.members}, newGate(injector)}
+	r.gated = gate.New(r.members, injector)
 
-	timeout := r.waits.membership()
+	timeout := r.waits.Membership()
 	r.changer = membership.NewChanger(membership.ChangerConfig{
 		Members: r.members, Gated: r.gated, Guard: r.guard, Recorder: r.recorder,
-		Join: target.Join, Leave: target.Leave, List: target.Members, Joining: r.versions.joins, HarmsDisks: t.harmsDisks,
-		Timeout: timeout, TimeoutText: t.describeTimeout("Membership", timeout), ListTimeout: max(minLeaderTimeout, t.Timeouts.Leader),
+		Join: target.Join, Leave: target.Leave, List: target.Members, Joining: r.versions.Joins, HarmsDisks: t.harmsDisks,
+		Timeout: timeout, TimeoutText: t.describeTimeout("Membership", timeout), ListTimeout: max(limits.MinLeader, t.Timeouts.Leader),
 	})
 
 	r.prober = &probing.Prober{
-		Members: r.members, Guard: r.guard, Now: r.recorder.Now, Dir: r.files, Sampler: r.sampler, Timeout: r.waits.recovery,
+		Members: r.members, Guard: r.guard, Now: r.recorder.Now, Dir: r.files, Sampler: r.sampler, Timeout: r.waits.Recovery,
 		AtMost: t.args.Inspection.CatchUpLimit,
 		List:   target.Members, MaxLag: target.Probe.MaxLag, DurableTerm: target.Probe.DurableTerm, Tally: r.tally, Driven: target.Drivers != nil,
 	}
@@ -57,9 +66,8 @@ func (r *run) assemble() {
 }
 
 // assembleLoad creates the load and the components that follow it.
-func (r *run) assembleLoad(sessions []*clientload.Session) {
+func (r *run) assembleLoad(sessions []*session.Session) {
 	t := r.trial
-	r.pacer = &faultPacer{trial: t, measured: r.measured}
 	config := clientload.Config{
 		Members: r.members, Recorder: r.recorder, Guard: r.guard, DefaultRate: defaultRate,
 		Calibration: pacing.NewCalibration(t.Timeout, t.Rate, history.Derived{Timeout: t.automatic.timeout, Rate: t.automatic.rate}),
@@ -69,25 +77,25 @@ func (r *run) assembleLoad(sessions []*clientload.Session) {
 		Sparing:    r.sparesOperations(),
 		Observers:  t.observerCount(), RoutesUpdates: t.routesUpdates(),
 		NodeAt: func(address string) cluster.Node {
-			return nodeAt(address, r.members, t.Target.Ports, r.programs.place.Load())
+			return nodeAt(address, r.members, t.Target.Ports, r.programs.LastPlace())
 		},
-		Open: func(ctx context.Context, node cluster.Node) (*clientload.Session, error) {
+		Open: func(ctx context.Context, node cluster.Node) (*session.Session, error) {
 			return r.clients.session(ctx, node, false)
 		},
 		Completed: func(o *history.Operation) {
-			if err := r.unparsed.add(o); err != nil {
+			if err := r.unparsed.Add(o); err != nil {
 				r.guard.Fail(err)
 			}
 			r.load.Calibration.Observe(o)
-			r.pacer.inform(o)
-			r.leases.observe(o)
+			r.pacer.Inform(o)
+			r.leases.Observe(o)
 		},
 	}
 	if t.hasEpisodes() && t.Rate > 0 {
 		config.Focus = pacing.NewLightFocus()
 	} else if r.focusesLoad() {
 		config.Focus = pacing.NewFocus()
-		r.measured.focused = true
+		r.measured.Focused = true
 	}
 	if t.policy.Available() == history.OnEveryNode {
 		config.Patience = func(timeout time.Duration) time.Duration { return service.Patience(t.isVirtual(), t.SyncTime, timeout) }
@@ -102,20 +110,24 @@ func (r *run) assembleLoad(sessions []*clientload.Session) {
 	} else if !t.hasClients() {
 		r.load.Describe = r.drivers.Describe
 	}
-	r.leases = t.newLeaseWatch(r.load)
-	r.pacer.load = r.load
-	r.waits.load = r.load
-	r.course = &course{recorder: r.recorder, load: r.load, logf: t.tell, partial: t.partial}
+	if _, replayed := t.Workload.(again); !replayed {
+		r.leases = phases.NewLeases(r.load, t.limits())
+	}
+	r.waits.TCPResumed = r.load.Situation.TCPResumed
+	r.course = &course.Course{Recorder: r.recorder, Load: r.load, Logf: t.tell, Partial: t.partial}
 	health := healthChecks{roles: t.Target.Roles, roleOf: t.layout.Roles, cluster: r.members, guard: r.guard, drivers: r.drivers}
 	r.recovery = &recovery.Waiter{
-		Load: r.load, Limits: t.limits(), Timeout: r.waits.recovery, Ledger: r.load.Ledger,
+		Load: r.load, Limits: t.limits(), Timeout: r.waits.Recovery, Ledger: r.load.Ledger,
 		Nodes: &recovery.Nodes{Load: r.load, Topology: t.layout.Topology, Ports: t.Target.Ports, Health: health.of},
-		Logs:  logsIn(r.files), Elected: t.Target.Elected, Logf: t.tell,
+		Logs:  logwatch.In(r.files), Elected: t.Target.Elected, Logf: t.tell,
 	}
-	r.replicas = &replicaChecks{prober: r.prober, load: r.load, waiter: r.recovery, waits: r.waits, course: r.course}
-	r.pacer.recovery = r.recovery
-	if t.Timeouts.Failover == 0 {
-		r.pacer.recoveryTimeout = r.recovery.Patience
+	r.replicas = &phases.Replicas{Prober: r.prober, Load: r.load, Waiter: r.recovery, Waits: r.waits, Course: r.course}
+	r.pacer = &pacer.Pacer{
+		Extends: t.automatic.duration, Allowance: t.Duration - DefaultDuration, Waits: t.Waits,
+		Affords:  func(more time.Duration) bool { return t.affordsFaults(t.Duration + more) },
+		Topology: t.layout.Topology, Stateless: t.frontNodes(), NoFailover: t.Target.NoFailover,
+		ListsLeaders: t.Target.Leaderships != nil, Cuts: slices.Contains(t.needs(), cluster.CutFault),
+		Limits: t.limits(), Measured: r.measured, Load: r.load, Recovery: r.recovery, Logf: t.tell,
 	}
 }
 

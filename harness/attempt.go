@@ -9,7 +9,9 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/garbage"
 	"github.com/rashomon-io/rashomon/internal/node/inputs"
+	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
 // An attempt is the outcome of running a plan on one cluster.
@@ -23,7 +25,7 @@ type attempt struct {
 
 // attemptUntilFinal runs the plan, and starts over for as long as an attempt calls for another plan: one in another
 // world, or a scenario with further faults or other writes.
-func (t *trialPlan) attemptUntilFinal(ctx context.Context, garbage garbageWatch) attempt {
+func (t *trialPlan) attemptUntilFinal(ctx context.Context, garbage garbage.Watch) attempt {
 	foreign, _ := os.ReadDir(t.Dir) // An error will also keep the run from starting.
 	for {
 		last := t.attempt(ctx, garbage)
@@ -54,7 +56,7 @@ func (t *trialPlan) attemptUntilFinal(ctx context.Context, garbage garbageWatch)
 }
 
 // attempt records the trial and checks it, and keeps the nodes' data if the target broke its claim.
-func (t *trialPlan) attempt(ctx context.Context, garbage garbageWatch) attempt {
+func (t *trialPlan) attempt(ctx context.Context, garbage garbage.Watch) attempt {
 	manifest, err := createManifest(t)
 	if err != nil {
 		return t.failedAttempt(err)
@@ -80,7 +82,7 @@ func (t *trialPlan) attempt(ctx context.Context, garbage garbageWatch) attempt {
 			r.evidence.KeepData(ctx)
 			return nil
 		}
-		return r.unparsed.err()
+		return r.unparsed.Err()
 	})
 	if errors.As(err, new(unfinished)) { // The function above may still write to found.
 		return t.failedAttempt(t.partial(err))
@@ -99,7 +101,7 @@ func (t *trialPlan) compareInputs() {
 	if t.replay.dir == "" {
 		return
 	}
-	if changes := inputs.Changes(string(logsIn(t.replay.dir)), string(logsIn(t.Dir))); changes != "" {
+	if changes := inputs.Changes(string(logwatch.In(t.replay.dir)), string(logwatch.In(t.Dir))); changes != "" {
 		t.tell("the replay may differ, because %s", changes)
 	}
 }

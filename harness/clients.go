@@ -6,16 +6,21 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"slices"
 	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
+	"github.com/rashomon-io/rashomon/harness/internal/course"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
 // clients opens the target's clients and binds them to the workload.
@@ -23,7 +28,7 @@ type clients struct {
 	trial   *trialPlan
 	cluster cluster.Cluster
 	guard   *guard.Guard
-	crashes clientCrashes
+	crashes course.ClientCrashes
 
 	// These are known once a client has been opened.
 	connects bool           // whether they are Connectors
@@ -71,7 +76,7 @@ func (c *clients) shut(client Client) (err error) {
 }
 
 // session opens a client and binds it. If connect is set, it also connects a Connector.
-func (c *clients) session(ctx context.Context, node cluster.Node, connect bool) (*clientload.Session, error) {
+func (c *clients) session(ctx context.Context, node cluster.Node, connect bool) (*session.Session, error) {
 	client, err := c.open(ctx, node)
 	if err != nil {
 		return nil, fmt.Errorf("open a client for %s: %w", node, err)
@@ -86,7 +91,7 @@ func (c *clients) session(ctx context.Context, node cluster.Node, connect bool) 
 		_ = c.shut(client) // the first error is the one that matters
 		return nil, err
 	}
-	return &clientload.Session{Invoke: c.crashes.watch(invoke, c.guard.Fail), Close: func() { _ = c.shut(client) }}, nil
+	return &session.Session{Invoke: c.crashes.Watch(invoke, c.guard.Fail), Close: func() { _ = c.shut(client) }}, nil
 }
 
 // fits returns an error if the target's clients cannot run the workload, so that every operation would fail.
@@ -155,3 +160,27 @@ func (c clientSide) Dial(ctx context.Context, address string) (net.Conn, error) 
 
 // Unwrap lets [cluster.As] find the optional interfaces of the run's cluster.
 func (c clientSide) Unwrap() cluster.Cluster { return c.Cluster }
+
+// connectAll returns a connected session for each worker, or nil where there is none.
+func (c *clients) connectAll(ctx context.Context, home func(worker int) cluster.Node) []*session.Session {
+	sessions := make([]*session.Session, c.trial.Concurrency)
+	if !c.connects {
+		return sessions
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.trial.limits().Start)
+	defer cancel()
+	group, ctx := errgroup.WithContext(ctx) // after one failure, the others are likely to fail as slowly
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for worker := range sessions {
+		group.Go(func() (err error) {
+			if ctx.Err() == nil {
+				sessions[worker], err = guard.Call(ctx, c.guard, "the client's Connect", func(ctx context.Context) (*session.Session, error) { return c.session(ctx, home(worker), true) })
+			}
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		c.trial.tell("could not connect all clients before starting the workload: %v", err)
+	}
+	return sessions
+}

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
-func (t *trialPlan) validateDeletes() error {
+func (t *resolver) validateDeletes() error {
 	switch {
 	case t.Target.TombstoneLifetime < 0:
 		return fmt.Errorf("trial: invalid tombstone lifetime %v (want a positive duration)", t.Target.TombstoneLifetime)

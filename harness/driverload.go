@@ -4,30 +4,21 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/driving"
-	"github.com/rashomon-io/rashomon/harness/internal/recovery"
+	"github.com/rashomon-io/rashomon/harness/internal/exits"
+	"github.com/rashomon-io/rashomon/harness/internal/pacer"
+	"github.com/rashomon-io/rashomon/harness/internal/phases"
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
-	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
 
 // driversStream is the user of the trial's random numbers that drivers are.
 const driversStream = MaxConcurrency + 1
 
-// A driverLoad is the drivers of one cluster.
-type driverLoad struct {
-	*driving.Runner
-	logf         func(format string, arguments ...any)
-	firstTraffic func() driving.Traffic    // until the first fault
-	tried        map[history.Counter]int64 // what they have tried since then
-}
-
 // prepareDrivers runs the drivers that come before the trial. It returns nil if the target has no drivers.
-func prepareDrivers(ctx context.Context, d *deployment) (*driverLoad, error) {
+func prepareDrivers(ctx context.Context, d *deployment) (*phases.Drivers, error) {
 	t := d.trial
 	if t.Target.Drivers == nil {
 		return nil, nil
@@ -39,47 +30,34 @@ func prepareDrivers(ctx context.Context, d *deployment) (*driverLoad, error) {
 		LeaderOnly: t.Target.LeaderOnly,
 		Limits:     t.limits(), Recovery: t.Recovery, Bound: t.policy.Bound(guarantee.LongFault),
 	})
-	l := &driverLoad{Runner: runner, logf: t.tell}
-	l.firstTraffic = sync.OnceValue(func() driving.Traffic { return runner.Traffic(ctx) })
+	l := &phases.Drivers{Runner: runner, Logf: t.tell}
+	l.FirstTraffic = sync.OnceValue(func() driving.Traffic { return runner.Traffic(ctx) })
 	if err == nil {
 		err = runner.Prepare(ctx)
 	}
 	if err != nil {
-		defer l.close()
-		return nil, fmt.Errorf("drivers of %s: %w", t.Target, whyNot(ctx, err))
+		defer l.Stop()
+		return nil, fmt.Errorf("drivers of %s: %w", t.Target, exits.WhyNot(ctx, err))
 	}
 	return l, nil
 }
 
-// close kills the drivers that still run. It may be called again, and on nil.
-func (l *driverLoad) close() {
-	if l == nil || l.Runner == nil {
-		return
+// startDrivers starts the drivers, if there are any, and chooses the trial's source.
+func (r *run) startDrivers(ctx context.Context, leaders *phases.LeaderWatch) pacer.Source {
+	recording := driving.Recording{Recorder: r.recorder, NewProcess: r.load.NewProcess, Faulty: r.load.Situation.Faulty}
+	s := pacer.Source{Kinds: r.trial.kinds, Quick: true, Pinned: true, Serves: r.load.Serves, Updated: r.load.Updated}
+	if !r.trial.hasClients() {
+		s = pacer.Source{Kinds: func() history.Kinds { return driverrun.Kinds }, Quick: r.drivers.Quick, Pinned: r.drivers.Pinned}
+		recording.Completed = r.pacer.Inform
+		r.load.Beside = r.drivers.Ended()
+		r.recovery.Ledger = r.drivers.Ledger
 	}
-	if err := l.Close(); err != nil {
-		l.logf("%v", err)
+	if r.trial.isUnloaded() && leaders.Watcher != nil {
+		s.Quick = true
+		s.Led = leaders.Watcher.Led
 	}
-}
-
-// A driversEnd ends the load of the drivers after the faults, and runs their check.
-type driversEnd struct {
-	drivers  *driverLoad
-	course   *course
-	waiter   *recovery.Waiter
-	recovery time.Duration // the length of that phase
-}
-
-// await ends the drivers' load, and returns an error unless the system recovers for them.
-func (e *driversEnd) await(ctx context.Context) error {
-	// A load that runs once may have ended the recovery phase early.
-	concurrently.Sleep(ctx, e.course.healed+e.recovery-e.course.now())
-	e.drivers.Drain(ctx)
-	err := e.waiter.AwaitDrivers(ctx, e.drivers.Ledger, e.course.healed, func(nodes []cluster.Node) { e.drivers.Retry(ctx, nodes) })
-	if before, after := e.drivers.firstTraffic(), e.drivers.Traffic(ctx); before != nil && after != nil {
-		e.drivers.tried = map[history.Counter]int64{driverrun.NodesTried: int64(len(after.Since(before)))}
+	if r.drivers != nil {
+		r.drivers.Start(ctx, recording)
 	}
-	return err
+	return s
 }
-
-// check runs the check. Unrecovered is the result of await.
-func (e *driversEnd) check(ctx context.Context, unrecovered error) { e.drivers.Check(ctx, unrecovered) }

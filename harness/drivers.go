@@ -9,7 +9,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
-	"github.com/rashomon-io/rashomon/internal/node/commands"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
 )
 
@@ -33,11 +32,6 @@ func (t *trialPlan) hasClients() bool { return t.driven() != history.DrivenAlone
 // isUnloaded reports whether the trial has neither clients nor drivers.
 func (t *trialPlan) isUnloaded() bool {
 	return !t.hasClients() && workloadtable.Of(t.Workload.Name()).Load == workloadtable.Unloaded
-}
-
-// hasFinishedDriving reports whether a node's exit is the regular end of its load.
-func (t *trialPlan) hasFinishedDriving(node cluster.Node, status string) bool {
-	return t.layout.IsDriver(node) && status == commands.Exit(0).Error()
 }
 
 // resolveDrivers completes a trial without clients, and refuses what that cannot do.

@@ -6,7 +6,10 @@ import (
 	"sync"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/course"
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 )
 
@@ -25,8 +28,8 @@ func (d *deployment) watchForEarlyEnd(ctx context.Context, recorder *recording.R
 	e := &earlyEnd{clean: clean, stops: []func(){func() { end(nil) }}}
 	if !t.isVirtual() {
 		e.stops = append(e.stops, concurrently.Start(ctx, func(ctx context.Context) {
-			if awaitCollapse(ctx, d.watch.recent, d.members, t.partialCheck()) {
-				end(errCollapsed)
+			if course.AwaitCollapse(ctx, d.watch.Crashes(), d.members, t.partialCheck()) {
+				end(course.ErrCollapsed)
 			}
 		}))
 	}
@@ -49,5 +52,34 @@ func (d *deployment) watchForEarlyEnd(ctx context.Context, recorder *recording.R
 func (e *earlyEnd) stop() {
 	for _, stop := range slices.Backward(e.stops) {
 		stop()
+	}
+}
+
+// A watching looks for violations in the history of a trial while that is made, and tells of the
+// first one.
+type watching struct {
+	*checker.Stream
+	tell func(violated) // nil once it has been
+}
+
+// A violated is why a load is stopped, if that fails fast.
+type violated struct{ *checker.Alarm }
+
+func (v violated) Error() string { return "first violation: " + v.Alarm.String() }
+
+// progressLine says whether the claim allows the anomaly, because the line would otherwise announce a failure.
+func (v violated) progressLine(claim policy.Policy) string {
+	if claim.Allows(v.Anomaly) {
+		return v.Error() + "; the claim allows such anomalies"
+	}
+	return v.Error()
+}
+
+// Complete implements history.Observer.
+func (w *watching) Complete(op *history.Operation) {
+	w.Stream.Complete(op)
+	if alarm := w.Alarm(); alarm != nil && w.tell != nil {
+		w.tell(violated{alarm})
+		w.tell = nil
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/examine"
 	"github.com/rashomon-io/rashomon/workloads"
 )
 
@@ -47,7 +48,7 @@ func TestExamine(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := &store{around: test.around}
-				found, err := harness.Examine(t.Context(), harness.Trial{Target: s.target(), Nodes: 3, Seed: 1, Dir: t.TempDir()}, all)
+				found, err := examine.Target(t.Context(), harness.Trial{Target: s.target(), Nodes: 3, Seed: 1, Dir: t.TempDir()}, all)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -83,7 +84,7 @@ func TestExamineWhatLogsWithoutEnd(t *testing.T) {
 				t.Error(err)
 			}
 		}}
-		if _, err := harness.Examine(t.Context(), harness.Trial{Target: (&store{}).target(), World: world, Nodes: 3, Seed: 1, Dir: t.TempDir()}, []harness.Sampler{workloads.Register{}}); err != nil {
+		if _, err := examine.Target(t.Context(), harness.Trial{Target: (&store{}).target(), World: world, Nodes: 3, Seed: 1, Dir: t.TempDir()}, []harness.Sampler{workloads.Register{}}); err != nil {
 			t.Fatal(err)
 		}
 		if info, err := os.Stat(log); err != nil {
@@ -101,7 +102,7 @@ func TestExamineLeader(t *testing.T) {
 			target := (&store{}).target()
 			target.Roles = []harness.Role{{Name: "controller", Count: exactly(1)}, {Name: "store", Serves: true}}
 			target.Leader = func(context.Context, cluster.Cluster) (cluster.Node, error) { return leader, nil }
-			found, err := harness.Examine(t.Context(), harness.Trial{Target: target, Nodes: 3, Seed: 1, Dir: t.TempDir()}, []harness.Sampler{workloads.Register{}})
+			found, err := examine.Target(t.Context(), harness.Trial{Target: target, Nodes: 3, Seed: 1, Dir: t.TempDir()}, []harness.Sampler{workloads.Register{}})
 			if err != nil || found.Leader != leader || found.Killed != killed || found.Return == 0 {
 				t.Errorf("%s leads, and %s was killed, which answered after %v; %v", found.Leader, found.Killed, found.Return, err)
 			}

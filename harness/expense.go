@@ -10,7 +10,7 @@ import (
 // sparesOperations reports whether the trial avoids operations that are unlikely to show anything. That pays where
 // the simulation traces every system call, but would bias the figures of a comparison.
 func (d *deployment) sparesOperations() bool {
-	return d.programs.traced.Load() && !d.trial.faults.hasCases && d.trial.hasClients()
+	return d.programs.Traced() && !d.trial.faults.hasCases && d.trial.hasClients()
 }
 
 // focusesLoad reports whether the load is concentrated around the faults. It stays even if a rate or a number
@@ -32,9 +32,9 @@ func (d *deployment) limitExpense(load *clientload.Load) {
 	}
 	now := load.Recorder.Now()
 	if expense := load.Calibration.Afford(now, simulation.Work()); expense > 0 {
-		d.measured.rate = load.Calibration.Rate()
-		d.measured.expensive = true
+		d.measured.Rate = load.Calibration.Rate()
+		d.measured.Expensive = true
 		d.trial.tell("the system is expensive to simulate (an estimated %.1f s of CPU time for each second); "+
-			"using a rate of %g operations/s from %.1f s on", expense, d.measured.rate, now.Seconds())
+			"using a rate of %g operations/s from %.1f s on", expense, d.measured.Rate, now.Seconds())
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
 // GeneratorFunc is a generator without state of its own.
@@ -93,7 +93,7 @@ func except(skips func(history.Operation) bool, generator Generator) Generator {
 			}
 			operation.Outcome, turn.Elsewhere = history.OK, false // or UntilOK would repeat it
 			turn.round.End(&operation)
-			if drawn%mostDraws == 0 && !turn.reach(turn.Now+clientload.RetryPause) {
+			if drawn%mostDraws == 0 && !turn.reach(turn.Now+session.RetryPause) {
 				return history.Operation{}, false // the load is over
 			}
 		}

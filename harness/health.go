@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/phases"
 	"github.com/rashomon-io/rashomon/harness/internal/recovery"
-	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
@@ -19,7 +19,7 @@ type healthChecks struct {
 	roleOf  map[cluster.Node]string
 	cluster cluster.Cluster
 	guard   *guard.Guard
-	drivers *driverLoad // nil if the target has none
+	drivers *phases.Drivers // nil if the target has none
 }
 
 // of returns the health check of a node, or nil. That of its role comes before that of a suite.
@@ -27,37 +27,21 @@ func (h healthChecks) of(node cluster.Node) func(context.Context) error {
 	role := xslices.Find(h.roles, func(role Role) bool { return role.Name == h.roleOf[node] })
 	switch {
 	case role.Health != nil:
-		return func(ctx context.Context) error { return role.checkHealth(ctx, h.guard, h.cluster, node) }
+		return func(ctx context.Context) error { return role.healthCheck(h.guard)(ctx, h.cluster, node) }
 	case h.drivers != nil:
 		return h.drivers.Health(node)
 	}
 	return nil
 }
 
-func (r Role) checkHealth(ctx context.Context, g *guard.Guard, c cluster.Cluster, node cluster.Node) error {
-	if err := g.Do(ctx, "the Health function of role "+r.Name, func(ctx context.Context) error { return r.Health(ctx, c, node) }); err != nil {
-		return fmt.Errorf("the health check of role %s failed: %w", r.Name, err)
+// healthCheck returns the role's Health, which must not be nil, under a guard and with errors that name the role.
+func (r Role) healthCheck(g *guard.Guard) func(context.Context, cluster.Cluster, cluster.Node) error {
+	return func(ctx context.Context, c cluster.Cluster, node cluster.Node) error {
+		if err := g.Do(ctx, "the Health function of role "+r.Name, func(ctx context.Context) error { return r.Health(ctx, c, node) }); err != nil {
+			return fmt.Errorf("the health check of role %s failed: %w", r.Name, err)
+		}
+		return nil
 	}
-	return nil
-}
-
-// awaitHealth returns nil once every node passes the health check of its role.
-func (s *starter) awaitHealth(ctx context.Context) error {
-	for i, role := range s.trial.Target.Roles {
-		healthy := s.trial.layout.stages[i]
-		healthy.ready = func(_ context.Context, c cluster.Cluster) error {
-			ctx, cancel := context.WithTimeout(ctx, recovery.HealthTimeout)
-			defer cancel()
-			return concurrently.Each(healthy.nodes, func(node cluster.Node) error { return role.checkHealth(ctx, s.guard, c, node) })
-		}
-		if role.Health == nil {
-			continue
-		}
-		if err := s.pollReady(ctx, healthy); err != nil {
-			return s.startError(ctx, err)
-		}
-	}
-	return nil
 }
 
 // surveyed returns the nodes of which the trial must know if they have a port or are healthy, because no client shows

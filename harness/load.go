@@ -10,9 +10,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/observer"
+	"github.com/rashomon-io/rashomon/harness/internal/phases"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
-	"github.com/rashomon-io/rashomon/internal/analysis/policy"
-	"github.com/rashomon-io/rashomon/internal/guarantee"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
 	"github.com/rashomon-io/rashomon/internal/trial/settle"
 )
@@ -25,7 +24,7 @@ type workers struct {
 	workload  Workload            // that makes the operations
 	all       []Worker            // without the observers
 	observers *observer.Observers // nil if there are none
-	leases    *leaseWatch         // nil if the trial awaits no expiry
+	leases    *phases.Leases      // nil if the trial awaits no expiry
 	phased    phaseGates
 	unread    settle.Unread
 	ended     time.Duration // when the load stopped
@@ -72,7 +71,7 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 		if plan := t.heartbeat(); w.observers == nil && plan != nil && plan.Registers {
 			generator = w.followingKeys(i, generator)
 		}
-		generator = w.leases.following(generator)
+		generator = followingLeases(w.leases, generator)
 		generator = markDeferrable(without(w.clients.lacks, generator))
 		l.Generators = append(l.Generators, forLoad(throttled(l, variableRate(w.all[i].Rand, rate, generator))))
 	}
@@ -88,13 +87,8 @@ func (w *workers) plan(g *guard.Guard) (err error) {
 	return nil
 }
 
-// removes reports whether the worker may remove elements, which it must have read before.
-func (w Worker) removes() bool {
-	return w.Deletes > 0 || w.CanDelete && policy.Of(*w.Claim).Needs(guarantee.Removes)
-}
-
-// final returns the generator of a worker's final operations.
-func (w *workers) final(index int) clientload.Generator {
+// Final returns the generator of a worker's final operations.
+func (w *workers) Final(index int) clientload.Generator {
 	worker := w.all[index]
 	worker.Of = len(w.all)
 	worker.Node, worker.LoadEnd, worker.Stride = w.load.Node(index), w.ended, 1
@@ -108,6 +102,12 @@ func (w *workers) final(index int) clientload.Generator {
 	return forLoad(without(w.clients.lacks, generator))
 }
 
+// SetLoadEnd sets the LoadEnd of the workers' final operations.
+func (w *workers) SetLoadEnd(at time.Duration) { w.ended = at }
+
+// Unread returns the keys that the load has left unread.
+func (w *workers) Unread() *settle.Unread { return &w.unread }
+
 // counted sets the Count of the generator's turns, and adds step to it for each.
 func (w *workers) counted(generator Generator, step int64) Generator {
 	return GeneratorFunc(func(turn *Turn) (history.Operation, bool) {
@@ -116,8 +116,8 @@ func (w *workers) counted(generator Generator, step int64) Generator {
 	})
 }
 
-// recordUnbegun records which of the workload's own phases the load did not reach.
-func (w *workers) recordUnbegun() {
+// RecordUnbegun records which of the workload's own phases the load did not reach.
+func (w *workers) RecordUnbegun() {
 	for _, gates := range w.phased {
 		current := 1 + slices.IndexFunc(gates, func(b *barrier) bool { return b.missing.Load() > 0 }) // 0 if all have ended
 		if 0 < current && current < len(gates) {

@@ -2,12 +2,8 @@ package harness
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"slices"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // Maintenance holds the administrative operations of a [Target]. Each is injected by the fault of the
@@ -40,19 +36,3 @@ func (m Maintenance) has(fault cluster.Fault) bool {
 
 // maintenanceFaults are the operations of [Maintenance].
 var maintenanceFaults = []cluster.Fault{cluster.TransferFault, cluster.SnapshotFault, cluster.CompactFault, cluster.DefragFault, cluster.AdminFault}
-
-// canMaintain returns why the trial cannot inject a maintenance fault, or nil.
-func (t *Trial) canMaintain(fault cluster.Fault) error {
-	defined := t.Target.Maintenance.has(fault) || slices.ContainsFunc(t.Target.Roles, func(r Role) bool { return r.Maintenance.has(fault) })
-	switch _, attached := t.World.(worlds.Standing); {
-	case !defined && t.Target.File != "":
-		return fmt.Errorf(`the file of target %s has no %s step under "maintenance"`, t.Target.Name, fault)
-	case !defined:
-		return fmt.Errorf("target %s has no %s operation", t.Target, fault)
-	case attached && fault == cluster.CompactFault:
-		return errors.New("compaction would discard history that other users of an attached cluster may need")
-	case attached && fault == cluster.AdminFault:
-		return errors.New("administrative requests could change an attached cluster for its other users")
-	}
-	return nil
-}

@@ -7,12 +7,15 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/harness/internal/pacer"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
 	"github.com/rashomon-io/rashomon/internal/base/project"
 	"github.com/rashomon-io/rashomon/internal/guarantee/defaults"
 	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/exact"
+	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
 
 // A manifestFile is the trial.json of one attempt.
@@ -54,7 +57,7 @@ func (t *trialPlan) manifest() history.Manifest {
 		Virtual:         t.isVirtual(),
 
 		Workload:     t.Workload.Name(),
-		WorkloadFile: t.WorkloadFile,
+		WorkloadFile: t.args.WorkloadFile,
 		Kinds:        t.kinds(),
 		KeyPrefix:    t.keyPrefix,
 		Drivers:      t.driven(),
@@ -68,7 +71,7 @@ func (t *trialPlan) manifest() history.Manifest {
 		Command:         t.Command,
 		Test:            call.Name,
 		TestFlags:       call.Flags,
-		Source:          project.Source{Target: project.Describe(t.Target.File), Workload: project.Describe(t.WorkloadFile), Test: call.Test},
+		Source:          project.Source{Target: project.Describe(t.Target.File), Workload: project.Describe(t.args.WorkloadFile), Test: call.Test},
 		Request:         t.request(),
 		Replayed:        replayed,
 		RecordedAnomaly: t.replayedAnomaly(),
@@ -90,23 +93,24 @@ func (f *manifestFile) addSoftware(software []history.Software) error {
 }
 
 // update records what has been measured so far. The nemesis must not be playing.
-func (f *manifestFile) update(d *deployment, pacer *faultPacer) (err error) {
-	t, measured, timing := f.trial, d.measured, pacer.timing()
+func (f *manifestFile) update(d *deployment, faults *pacer.Pacer) (err error) {
+	t, measured := f.trial, d.measured
+	timing := t.timing(measured, faults.Current())
 	m := f.current
-	m.Timeout = measured.timeout
-	m.Quiet = measured.quiet
-	m.RatePerSecond = max(measured.rate, 0)
-	m.Derived.Expensive = measured.expensive
-	m.Derived.Focused = measured.focused
-	m.Faults = measured.faults + pacer.extension()
-	m.Derived.Faults = timing.Paced && t.automatic.duration && !measured.loadEnded
-	if t.Repeat != nil && !m.Virtual { // In a simulation, the seed determines the timing.
-		m.Command = t.Repeat(timing)
+	m.Timeout = measured.Timeout
+	m.Quiet = measured.Quiet
+	m.RatePerSecond = max(measured.Rate, 0)
+	m.Derived.Expensive = measured.Expensive
+	m.Derived.Focused = measured.Focused
+	m.Faults = measured.Faults + faults.Extension()
+	m.Derived.Faults = timing.Paced && t.automatic.duration && !measured.LoadEnded
+	if t.args.Repeat != nil && !m.Virtual { // In a simulation, the seed determines the timing.
+		m.Command = t.args.Repeat(timing)
 	}
-	if timeout := d.waits.derivedRecovery(); timeout > defaultRecoveryTimeout && t.Timeouts.Recovery == 0 {
+	if timeout := d.waits.DerivedRecovery(); timeout > limits.DefaultRecovery && t.Timeouts.Recovery == 0 {
 		m.Derived.RecoveryTimeout = timeout
 	}
-	m.Software = d.programs.software()
+	m.Software = d.programs.Software()
 	m.Optional = d.clients.optional
 	isDue := !t.deterministic() && !reflect.DeepEqual(m, f.current) // see finish
 	f.current = m
@@ -118,9 +122,9 @@ func (f *manifestFile) update(d *deployment, pacer *faultPacer) (err error) {
 
 // finish completes the file and the manifest of a run that has ended. That of a deterministic run is not updated earlier,
 // because the addresses of objects, and so the history, would depend on texts such as the reproduce command.
-func (f *manifestFile) finish(recorded *history.Run, measured *measurements) error {
-	if measured.expensive { // The rate may have been lowered after the last update.
-		f.current.RatePerSecond = measured.rate
+func (f *manifestFile) finish(recorded *history.Run, measured *limits.Measurements) error {
+	if measured.Expensive { // The rate may have been lowered after the last update.
+		f.current.RatePerSecond = measured.Rate
 		f.current.Derived.Expensive = true
 	}
 	if !f.trial.deterministic() {
@@ -131,4 +135,27 @@ func (f *manifestFile) finish(recorded *history.Run, measured *measurements) err
 	}
 	recorded.Manifest = f.current
 	return f.write()
+}
+
+// timing returns what has been chosen so far. The nemesis must not be playing. Paced is nil before the faults phase.
+func (t *trialPlan) timing(measured *limits.Measurements, paced *pacing.Pacer) caller.Timing {
+	var timing caller.Timing
+	if t.automatic.timeout {
+		timing.Timeout = measured.Timeout
+	}
+	if t.automatic.rate {
+		timing.Rate = measured.Rate
+	}
+	if measured.Quiet != t.Quiet {
+		timing.Quiet = measured.Quiet
+	}
+	if paced != nil {
+		if waits, adapted := paced.Waits(); adapted {
+			timing.Paced, timing.Waits = true, waits
+			if measured.ReadingTime > 0 {
+				timing.Waits = append(waits, history.Wait{Length: measured.ReadingTime})
+			}
+		}
+	}
+	return timing
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
+	"github.com/rashomon-io/rashomon/internal/examine"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -203,7 +204,7 @@ func TestExaminationSendsUpdatesToThePrimary(t *testing.T) {
 			}
 			return nil
 		})
-		found, err := harness.Examine(t.Context(), harness.Trial{Target: s.target(), Nodes: 3, Seed: 1, Dir: t.TempDir()}, []harness.Sampler{workloads.Register{}})
+		found, err := examine.Target(t.Context(), harness.Trial{Target: s.target(), Nodes: 3, Seed: 1, Dir: t.TempDir()}, []harness.Sampler{workloads.Register{}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/testtier"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -198,9 +199,9 @@ func schedule(run *history.Run) (steps []string) {
 }
 
 func TestChosenTimingRepeatsTheSchedule(t *testing.T) {
-	var chosen harness.Timing
+	var chosen caller.Timing
 	first, _ := runPrimary(t, &primarySystem{detection: 8 * time.Second, slowStart: time.Second}, func(trial *harness.Trial) {
-		trial.Repeat = func(timing harness.Timing) string {
+		caller.Of(trial).Repeat = func(timing caller.Timing) string {
 			chosen = timing
 			return fmt.Sprint(timing.Waits)
 		}

@@ -12,7 +12,7 @@ import (
 // Parameters are the sizes, rates and lengths of a trial. [Trial] and [Defaults] embed them, so a literal of either can
 // name these fields directly. A zero field is not set. Their JSON is that of saved failures.
 type Parameters struct {
-	// Nodes is the size of the cluster, by default 5 and at most MaxNodes.
+	// Nodes is the size of the cluster, by default 5 and at most cluster.MaxNodes.
 	Nodes int `json:"nodes,omitempty"`
 	// Concurrency is the number of clients, which are spread evenly over the nodes that serve. The default is 4 for each
 	// node, and 4 observers for most built-in workloads.

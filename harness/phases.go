@@ -4,18 +4,19 @@ import (
 	"cmp"
 	"context"
 	"math/rand/v2"
-	"path/filepath"
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/pacer"
+	"github.com/rashomon-io/rashomon/harness/internal/phases"
 	"github.com/rashomon-io/rashomon/harness/internal/readback"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/node/aging"
 )
 
-// phases plays quiet, faults, recovery and final. The first two end with clean,
+// play plays quiet, faults, recovery and final. The first two end with clean,
 // which the first violation ends.
-func (r *run) phases(ctx, clean context.Context) error {
+func (r *run) play(ctx, clean context.Context) error {
 	t := r.trial
 	defer r.showProgress(r.load)()
 	workers := &workers{trial: t, clients: r.clients, load: r.load, leases: r.leases, adaptRate: func() { r.limitExpense(r.load) }}
@@ -24,26 +25,25 @@ func (r *run) phases(ctx, clean context.Context) error {
 	}
 	episodes := newEpisodeLoad(workers)
 	if !t.isVirtual() {
-		defer detectStalls(r.recorder.Now, r.pacer.recordStall)()
+		defer pacer.DetectStalls(r.recorder.Now, r.pacer.RecordStall)()
 	}
-	r.course.begin(history.Quiet)
+	r.course.Begin(history.Quiet)
 	var sample *readback.Sample
 	if t.args.Aging.Ages {
 		sample = readback.NewSample(t.Workload.Name(), r.load.Generators, MaxConcurrency)
 	}
 	leaders := r.watchLeaders(ctx, r.load)
-	defer leaders.stop()
+	defer leaders.Stop()
 	source := r.startDrivers(ctx, leaders)
 	r.load.Start(ctx)
 	defer r.load.Stop()
 	if t.args.Aging.Ages {
-		a := ager{r.members, r.load, r.aside, filepath.Join(r.files, oldDisks), t.args.Aging.Until, aging.Progress{ValueSize: t.ValueSize}, sample}
-		return a.run(ctx)
+		return r.newAger(sample).Run(ctx)
 	}
 
 	endSurvey, stopSurvey := r.recovery.Nodes.Survey(ctx, t.surveyed(r.recovery.Nodes))
 	defer stopSurvey()
-	unanswered := r.newWarmUp(leaders).run(clean)
+	unanswered := r.newWarmUp(leaders).Run(clean)
 	endSurvey()
 	if err := r.endWarmUp(ctx, unanswered); err != nil {
 		return err
@@ -53,12 +53,8 @@ func (r *run) phases(ctx, clean context.Context) error {
 	defer stopWatching()
 	faults, heal := r.newFaultsPhase(clean, source, episodes), func() error { return nil }
 	if clean.Err() == nil {
-		query := r.leaders
-		if query == nil {
-			var release func()
-			query, release = r.observedLeaders(ctx)
-			defer release()
-		}
+		query, release := r.leaderQuery(ctx)
+		defer release()
 		heal = faults.inject(ctx, clean, query)
 	}
 	if err := faults.end(ctx, clean, heal); err != nil {
@@ -74,14 +70,14 @@ func (r *run) phases(ctx, clean context.Context) error {
 // cluster has kept down.
 func (r *run) endWarmUp(ctx context.Context, unanswered error) error {
 	aged := r.trial.Age > 0
-	if aged && r.watch.sawCrash() { // which is a violation, and explains the silence
+	if aged && r.watch.SawCrash() { // which is a violation, and explains the silence
 		unanswered = nil
 	}
-	if err := cmp.Or(r.course.failure(ctx), r.clients.crashes.endWarmUp(), unanswered, r.manifest.update(r.deployment, r.pacer)); err != nil {
+	if err := cmp.Or(r.course.Failure(ctx), r.clients.crashes.EndWarmUp(), unanswered, r.manifest.update(r.deployment, r.pacer)); err != nil {
 		return err
 	}
 	if aged {
-		for _, node := range absentNodes(r.members.Nodes()) {
+		for _, node := range aging.Absent(r.members.Nodes()) {
 			if err := r.gated.Start(ctx, node); err != nil {
 				return err
 			}
@@ -91,27 +87,27 @@ func (r *run) endWarmUp(ctx context.Context, unanswered error) error {
 }
 
 // afterFaults plays the last two phases, unless the trial is already over.
-func (r *run) afterFaults(ctx, clean context.Context, recovery *recoveryPhase, final finalPhase) error {
-	r.course.healed = r.course.now()
+func (r *run) afterFaults(ctx, clean context.Context, recovery *phases.Recovery, final phases.Final) error {
+	r.course.Healed = r.course.Now()
 	if r.drivers != nil {
-		r.drivers.Healed(r.course.healed)
+		r.drivers.Healed(r.course.Healed)
 	}
 	switch {
-	case r.course.endIfCollapsed(clean):
+	case r.course.EndIfCollapsed(clean):
 	case r.trial.args.Inspection.EndsWithFaults():
 		r.load.Stop()
-		r.course.begin(history.Final)
+		r.course.Begin(history.Final)
 	case !r.trial.hasClients():
-		recovery.run(ctx)
-		final.runWithoutClients(ctx)
+		recovery.Run(ctx)
+		final.RunWithoutClients(ctx)
 	default:
-		recovery.run(ctx)
-		if goesOn, err := recovery.awaitClients(ctx, clean); !goesOn {
+		recovery.Run(ctx)
+		if goesOn, err := recovery.AwaitClients(ctx, clean); !goesOn {
 			return err
 		}
-		r.writable = final.runWithClients(ctx)
+		final.RunWithClients(ctx)
 	}
-	return r.course.failure(ctx)
+	return r.course.Failure(ctx)
 }
 
 // random returns a stream of its own for each seed and user.

@@ -44,10 +44,7 @@ type Probe struct {
 	MaxLag uint64
 }
 
-const (
-	defaultProbeInterval = 500 * time.Millisecond
-	minProbeTimeout      = 2 * time.Second
-)
+const defaultProbeInterval = 500 * time.Millisecond
 
 func (p Probe) validate() error {
 	if p.Interval != 0 && p.Interval < time.Millisecond {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
+	"github.com/rashomon-io/rashomon/harness/internal/limits"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/live"
 )
@@ -18,7 +19,7 @@ type progressClock struct{ due atomic.Bool }
 func (c *progressClock) start() (stop func()) {
 	const refresh = 500 * time.Millisecond
 	return concurrently.Start(context.Background(), func(ctx context.Context) {
-		for wait := progressEvery; concurrently.Sleep(ctx, wait); wait = refresh {
+		for wait := limits.Silence; concurrently.Sleep(ctx, wait); wait = refresh {
 			c.due.Store(true)
 		}
 	})

@@ -9,15 +9,14 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/leading"
+	"github.com/rashomon-io/rashomon/harness/internal/phases"
 	"github.com/rashomon-io/rashomon/harness/internal/probing"
 	"github.com/rashomon-io/rashomon/internal/analysis/cue"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
-
-// timePerReadingTime is the length of a trial, as a multiple of the time that it may add for reading its replicas.
-const timePerReadingTime = 5
 
 // A cuedNemesis is an ordinary schedule that gives the cues of episodes, and can read its victims after its last fault.
 type cuedNemesis interface {
@@ -59,7 +58,7 @@ func (t *trialPlan) cuedReplay() *cuedPlan {
 	if !ok || begins > t.Duration {
 		return nil
 	}
-	return &cuedPlan{nemesis: cued, length: begins, reading: slack*took + t.failoverTimeout()}
+	return &cuedPlan{nemesis: cued, length: begins, reading: slack*took + t.limits().Failover()}
 }
 
 // wantsReplicasRead reports whether clients see only the leader's state, and further elections cannot break the claim of a
@@ -85,20 +84,20 @@ type replicaReading struct {
 
 // run heals the schedule's faults, reads the replicas if the system is fit for that, and returns the nemesis's error.
 // The phase began at the given time.
-func (r replicaReading) run(ctx context.Context, leaders *leaderQuery, began time.Duration, heal func() error) (err error) {
+func (r replicaReading) run(ctx context.Context, leaders *leading.Query, began time.Duration, heal func() error) (err error) {
 	if err := heal(); err != nil {
 		return err
 	}
 	allowed := r.allowedTime()
 	if leaders != nil {
-		lastQuery := max(quickLeaderTimeout, leaders.slow) // which comes before a fault at the leader is healed
+		lastQuery := max(leading.QuickTimeout, leaders.Slow) // which comes before a fault at the leader is healed
 		var tried bool
 		if tried, err = r.read(ctx, leaders, max(r.affordable(allowed)-lastQuery, 0)); tried {
-			r.measured.faults = r.course.now() - began - r.pacer.extension()
+			r.measured.Faults = r.course.Now() - began - r.pacer.Extension()
 		}
 	}
 	if r.episodes.hasFollowed.Load() {
-		r.measured.readingTime = allowed
+		r.measured.ReadingTime = allowed
 	}
 	return err
 }
@@ -108,7 +107,7 @@ func (r replicaReading) allowedTime() time.Duration {
 	if prescribed := r.episodes.cued.reading; prescribed > 0 {
 		return prescribed
 	}
-	return ((r.course.now() + r.trial.Recovery) / timePerReadingTime).Truncate(time.Millisecond)
+	return ((r.course.Now() + r.trial.Recovery) / phases.TimePerReadingTime).Truncate(time.Millisecond)
 }
 
 // affordable limits the time to half of what the test can spare. The other half is for a system that is slow to recover.
@@ -116,9 +115,9 @@ func (r replicaReading) affordable(allowed time.Duration) time.Duration {
 	return r.trial.limits().Spare(2*allowed, healReserve+r.trial.Recovery) / 2
 }
 
-func (r replicaReading) read(ctx context.Context, leaders *leaderQuery, limit time.Duration) (tried bool, err error) {
+func (r replicaReading) read(ctx context.Context, leaders *leading.Query, limit time.Duration) (tried bool, err error) {
 	defer r.guard.Recover("the nemesis", &err)
-	healed := r.course.now()
+	healed := r.course.Now()
 	var polling sync.WaitGroup
 	defer polling.Wait()
 	defer r.episodes.wait()
@@ -133,20 +132,20 @@ func (r replicaReading) read(ctx context.Context, leaders *leaderQuery, limit ti
 		if cue.Of(event) != "" {
 			r.episodes.follow(ctx, event, func(error) {})
 		} else {
-			r.pacer.recordFault(ctx, event, &polling)
+			r.pacer.RecordFault(ctx, event, &polling)
 		}
 	}
 	return r.episodes.cued.nemesis.ReadReplicas(ctx, stage, cue.Reading{
-		Failover: r.pacer.current.Load().FailoverUnderCut(),
+		Failover: r.pacer.Current().FailoverUnderCut(),
 		// A longer attempt would count as a fault under which the system did not fail over.
-		Patience:  r.trial.failoverTimeout() * 3 / 4,
+		Patience:  r.trial.limits().Failover() * 3 / 4,
 		Recovered: func() bool { return r.hasRecovered(healed) },
 	})
 }
 
 // hasRecovered reports whether the system serves, and no replica is known to lag. An election could cure either.
 func (r replicaReading) hasRecovered(healed time.Duration) bool {
-	waiter := r.pacer.recovery
+	waiter := r.pacer.Recovery
 	if !waiter.Recovered() || waiter.Undecided(history.Event{}) {
 		return false
 	}

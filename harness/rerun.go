@@ -1,12 +1,9 @@
 package harness
 
 import (
-	"cmp"
 	"encoding/json"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
@@ -14,7 +11,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/trial/exact"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
-	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Scheduler is a Nemesis whose faults follow from its name, its interval and the trial's seed.
@@ -26,71 +22,10 @@ type Scheduler interface {
 	Reschedule(name string, interval time.Duration) (Nemesis, error)
 }
 
-// Rerun returns the trial that repeats the run in dir from its seed, with t's Target, Workload and
-// World. If those are unchanged, the history is the same byte for byte.
-//
-// It returns false unless the run and this process are deterministic simulations with the same
-// versions of Go and Rashomon, the run's nemesis.jsonl has not been edited, and t.Nemesis is the run's
-// own or a [Scheduler] that knows its faults. [Trial.Replay] works in every case.
-func (t Trial) Rerun(dir string) (Trial, bool) {
-	was, repeats := exact.Manifest(dir)
-	request := was.Request
-	if !repeats || request.Build != exact.Build() || !t.deterministic() {
-		return t, false
-	}
-	rerun := t
-	if fixed, ok := t.Workload.(again); ok {
-		rerun.Workload = fixed.Workload
-	}
-	scheduler, isScheduler := t.Nemesis.(Scheduler)
-	switch {
-	case request.NoNemesis:
-		rerun.Nemesis = nil
-	case isScheduler:
-		var err error
-		if rerun.Nemesis, err = scheduler.Reschedule(was.Nemesis, request.Interval); err != nil {
-			return t, false
-		}
-	case t.Nemesis == nil || t.Nemesis.Name() != was.Nemesis:
-		return t, false
-	}
-	rerun.adoptSettings(was)
-	rerun.Parameters = rerun.WithRequest(*request)
-	rerun.ReplayOf = ""
-	rerun.replay.dir = dir
-	rerun.replay.anomaly = exact.Anomaly(dir)
-	return rerun, true
-}
-
-// adoptSettings gives the trial the settings of a recorded run. Its own timeouts and checker options take precedence.
-func (t *Trial) adoptSettings(was history.Manifest) {
-	own := t.Timeouts
-	t.Parameters = ParametersOf(was)
-	t.Timeouts = own.or(t.Timeouts)
-	t.Seed = was.Seed
-	t.Options.Engine = cmp.Or(t.Options.Engine, checker.Engine(was.Engine))
-	t.Settings = t.declared(was.Settings)
-}
-
-// declared returns the settings that the target has. It may be another one than was recorded.
-func (t *Trial) declared(settings map[string]string) map[string]string {
-	settings = maps.Clone(settings)
-	maps.DeleteFunc(settings, func(name, _ string) bool {
-		return !slices.ContainsFunc(t.Target.Settings, func(s Setting) bool { return s.Name == name })
-	})
-	return settings
-}
-
-// deterministic reports whether the trial's seed determines its history.
-func (t *Trial) deterministic() bool {
-	world, ok := cmp.Or(t.World, t.Target.World).(worlds.Deterministic)
-	return ok && world.Repeats()
-}
-
 // request returns what Rerun needs beyond the manifest, or nil if the seed does not determine the
 // run. The trial must not have started.
 func (t *trialPlan) request() *history.Request {
-	if _, fixed := t.Workload.(again); fixed || t.ReplayOf != "" || !t.deterministic() {
+	if _, fixed := t.Workload.(again); fixed || t.args.ReplayOf != "" || !t.deterministic() {
 		return nil
 	}
 	request := t.requested()
@@ -122,19 +57,19 @@ func warmCaches() {
 
 // replayedAnomaly returns the anomaly that the run which this trial replays has shown, if any.
 func (t *trialPlan) replayedAnomaly() string {
-	if t.ReplayOf == "" {
+	if t.args.ReplayOf == "" {
 		return t.replay.anomaly
 	}
-	return exact.Anomaly(fixcheck.RunDir(t.ReplayOf))
+	return exact.Anomaly(fixcheck.RunDir(t.args.ReplayOf))
 }
 
 // writeReplayed saves the faults and operations that a deterministic replay was given. What the replay
 // records differs from them by microseconds, so only the plan repeats it exactly.
 func (t *trialPlan) writeReplayed(manifest history.Manifest) error {
-	if t.ReplayOf == "" || !t.deterministic() {
+	if t.args.ReplayOf == "" || !t.deterministic() {
 		return nil
 	}
-	events, err := os.ReadFile(t.ReplayOf)
+	events, err := os.ReadFile(t.args.ReplayOf)
 	if err != nil {
 		return err
 	}

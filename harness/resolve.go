@@ -14,13 +14,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/live"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
@@ -88,6 +88,9 @@ func (t *resolver) validateTarget() error {
 	if lacksProgram || t.Target.Open == nil {
 		return errors.New("trial: the target must set Program and Open")
 	}
+	if n := t.Target.StartRestarts; n < -1 || n > runpolicy.MaxStartRestarts {
+		return fmt.Errorf("trial: invalid StartRestarts %d (want at most %d, or -1 for none)", n, runpolicy.MaxStartRestarts)
+	}
 	return nil
 }
 
@@ -111,7 +114,7 @@ func (t *resolver) resolveClaim() error {
 	if err := claims.Validate(t.Target.Claim, t.Workload.Name()); err != nil {
 		return fmt.Errorf("trial: invalid claim for %s: %w", t.Target, err)
 	}
-	t.Target.Claim = claimFor(t.Target.Claim, t.Workload)
+	t.Target.Claim = capability.ClaimFor(t.Target.Claim, t.Workload)
 	if row := workloadtable.Of(t.Workload.Name()); caller.TraitsOf(&t.Target).ClaimsWhatApplies && slices.Contains(workloadtable.All, row) {
 		t.Target.Claim = policy.Narrow(t.Target.Claim, row.Model)
 	}
@@ -119,26 +122,14 @@ func (t *resolver) resolveClaim() error {
 	if t.Target.LeaderOnly && t.policy.Available() == history.OnEveryNode {
 		return fmt.Errorf("trial: %s claims that every node answers, but also that only the leader does; remove one of the two", t.Target)
 	}
-	if err := policy.Validate(t.Target.Claim, t.Target.String(), ownAnomalies(t.Workload)); err != nil {
+	if err := policy.Validate(t.Target.Claim, t.Target.String(), capability.Anomalies(t.Workload)); err != nil {
 		return fmt.Errorf("trial: %w", err)
 	}
 	return t.validateOneLeader()
 }
 
-// claimFor returns the part of a claim that applies to a workload, in its usual spelling.
-func claimFor(claim history.Claim, workload Workload) history.Claim {
-	return policy.Respell(claim.For(workload.Name()), ownAnomalies(workload))
-}
-
-func ownAnomalies(workload Workload) []anomaly.Name {
-	if own, ok := workload.(OwnAnomalies); ok {
-		return own.Anomalies()
-	}
-	return nil
-}
-
 func (t *resolver) validateFailFast() error {
-	if err := CanFailFast(t.Workload); t.FailFast && err != nil {
+	if err := capability.CanFailFast(t.Workload); t.FailFast && err != nil {
 		return fmt.Errorf("trial: %w", err)
 	}
 	return nil
@@ -164,8 +155,8 @@ func (t *resolver) resolveWorld() error {
 // resolveNodes decides on the number of nodes and their roles.
 func (t *resolver) resolveNodes() (err error) {
 	t.Nodes = cmp.Or(t.Nodes, defaultNodes)
-	if t.Nodes < 1 || t.Nodes > MaxNodes {
-		return fmt.Errorf("trial: invalid node count %d (want 1 to %d)", t.Nodes, MaxNodes)
+	if t.Nodes < 1 || t.Nodes > cluster.MaxNodes {
+		return fmt.Errorf("trial: invalid node count %d (want 1 to %d)", t.Nodes, cluster.MaxNodes)
 	}
 	t.askNemesis()
 	if t.layout, err = t.Target.layOut(t.Nodes); err != nil {
@@ -217,7 +208,7 @@ func (t *resolver) validateLogFiles() error {
 // concurrent use.
 func (t *resolver) resolveProgress() {
 	// In a simulation, the further goroutine would change the history.
-	showsViolations := t.Progress != nil && !t.isVirtual() && CanFailFast(t.Workload) == nil
+	showsViolations := t.Progress != nil && !t.isVirtual() && capability.CanFailFast(t.Workload) == nil
 	t.watched = t.FailFast || showsViolations
 	t.Progress = live.To(cmp.Or(t.Progress, io.Discard))
 }

@@ -2,19 +2,16 @@ package harness
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/harness/internal/starting"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
-	"github.com/rashomon-io/rashomon/internal/node/portlinks"
 	"github.com/rashomon-io/rashomon/internal/trial/listening"
-	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Role is what some nodes of a system are and others are not, such as a router.
@@ -50,14 +47,7 @@ type Role struct {
 type layout struct {
 	topology.Topology // It includes the nodes that may join.
 	serving           []cluster.Node
-	stages            []stage
-}
-
-// A stage is nodes that are started together, and what is then waited for.
-type stage struct {
-	nodes []cluster.Node
-	what  string                                       // ready is, for who reads errors
-	ready func(context.Context, cluster.Cluster) error // nil: for nothing
+	stages            []starting.Stage
 }
 
 // layOut gives so many nodes their roles: the first ones the first role, and so on.
@@ -65,7 +55,7 @@ func (t Target) layOut(count int) (all layout, err error) {
 	left := cluster.Names(count)
 	const whole = "the target's Ready"
 	if len(t.Roles) == 0 && t.MembersRole == "" {
-		return layout{serving: left, stages: []stage{{left, whole, t.Ready}}}, nil
+		return layout{serving: left, stages: []starting.Stage{{Nodes: left, What: whole, Ready: t.Ready}}}, nil
 	}
 	if err := t.validateRoles(); err != nil {
 		return all, err
@@ -82,9 +72,9 @@ func (t Target) layOut(count int) (all layout, err error) {
 		if role.Dependency && role.Driver {
 			all.Drivers = append(all.Drivers, role.Name)
 		}
-		all.stages = append(all.stages, stage{nodes, "the Ready function of role " + role.Name, role.ready(nodes, t.Ports)})
+		all.stages = append(all.stages, starting.Stage{Nodes: nodes, What: "the Ready function of role " + role.Name, Ready: role.ready(nodes, t.Ports)})
 	}
-	all.stages = append(all.stages, stage{nil, whole, t.Ready})
+	all.stages = append(all.stages, starting.Stage{What: whole, Ready: t.Ready})
 	if len(all.serving) == 0 {
 		return layout{}, fmt.Errorf("trial: none of the %d nodes of %s has a role that serves clients", count, t)
 	}
@@ -124,17 +114,6 @@ func (t *trialPlan) withRolePorts(services cluster.Services) cluster.Services {
 		hosts[node], services.Hosts = host, hosts
 	}
 	return services
-}
-
-// canLimitTo returns nil if faults of links can be limited to the named port.
-func (t *Trial) canLimitTo(port string) error {
-	if _, attached := t.World.(worlds.Standing); attached {
-		return errors.New("the faults of an attached cluster cannot be limited to one port")
-	}
-	if names := append([]string{portlinks.Main}, t.Target.Ports...); !slices.Contains(names, port) {
-		return fmt.Errorf("%s has no port %q (it has: %s)", t.Target.Name, port, strings.Join(names, ", "))
-	}
-	return nil
 }
 
 // ready returns the readiness check of the role's nodes, whose errors name the role, or nil.

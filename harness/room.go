@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/observer"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
 const (
@@ -28,13 +29,13 @@ var errNoRoom = errors.New("the node serves no more clients")
 
 // fitObservers leaves those of the default observers idle for which the nodes have no connections. It decides that once,
 // before the load, because after a restart any client may be the one that finds no room. It returns the workers' sessions.
-func (c *clients) fitObservers(ctx context.Context, sessions []*clientload.Session) []*clientload.Session {
+func (c *clients) fitObservers(ctx context.Context, sessions []*session.Session) []*session.Session {
 	t, nodes := c.trial, len(c.trial.layout.serving)
 	if t.observerCount() == 0 || t.Concurrency != t.defaultConcurrency() {
 		return sessions
 	}
 	spare, kept := c.spare(), t.Concurrency
-	sessions = append(sessions, make([]*clientload.Session, spare*nodes)...)
+	sessions = append(sessions, make([]*session.Session, spare*nodes)...)
 	if limit, found := c.connectionLimit(ctx, sessions); found {
 		active := observer.Within(limit - clientsPerNode - spare)
 		c.idleObservers = (observer.PerNode - active) * nodes
@@ -64,7 +65,7 @@ func (c *clients) spare() int {
 
 // connectionLimit adds one client after another at each node, until one fails while the node's first is still served.
 // The nodes advance together, because they may share the limit of a dependency.
-func (c *clients) connectionLimit(ctx context.Context, sessions []*clientload.Session) (perNode int, found bool) {
+func (c *clients) connectionLimit(ctx context.Context, sessions []*session.Session) (perNode int, found bool) {
 	nodes, began := c.trial.layout.serving, time.Now()
 	silent := make([]bool, len(nodes))
 	for ; perNode*len(nodes) < len(sessions) && time.Since(began) < roomBudget; perNode++ {
@@ -90,34 +91,34 @@ func (c *clients) connectionLimit(ctx context.Context, sessions []*clientload.Se
 }
 
 // served reports whether a read succeeds. Like a worker, it opens a missing session and drops one after an unknown outcome.
-func (c *clients) served(ctx context.Context, session **clientload.Session, read history.Operation) bool {
+func (c *clients) served(ctx context.Context, client **session.Session, read history.Operation) bool {
 	ctx, cancel := context.WithTimeout(ctx, roomTimeout)
 	defer cancel()
-	open := func(ctx context.Context) (*clientload.Session, error) { return c.session(ctx, read.Node, false) }
+	open := func(ctx context.Context) (*session.Session, error) { return c.session(ctx, read.Node, false) }
 	for try := 0; try < roomTries && ctx.Err() == nil; try++ {
-		if *session == nil {
+		if *client == nil {
 			opened, err := guard.Call(ctx, c.guard, "the target's Open", open)
 			if err != nil {
 				continue
 			}
-			*session = opened
+			*client = opened
 		}
-		invoke := (*session).Invoke
+		invoke := (*client).Invoke
 		_, err := guard.Call(ctx, c.guard, clientload.DescribeCall(&read), func(ctx context.Context) (history.Value, error) { return invoke(ctx, read) })
 		if err == nil {
 			return true
 		}
 		if !IsDefinite(err) {
-			dropSession(session)
+			dropSession(client)
 		}
 	}
 	return false
 }
 
 // dropSession closes a session, if there is one, without waiting.
-func dropSession(session **clientload.Session) {
-	if *session != nil {
-		go (*session).Close()
-		*session = nil
+func dropSession(client **session.Session) {
+	if *client != nil {
+		go (*client).Close()
+		*client = nil
 	}
 }

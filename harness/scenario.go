@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
+	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 )
 
 // A scenario is a Nemesis whose faults follow from the steps of a function. The faults phase lasts as long as those.
@@ -76,7 +77,7 @@ func (d *deployment) followLogs(ctx context.Context, visit func(cluster.Node, st
 	}
 	stop = concurrently.Start(ctx, func(ctx context.Context) {
 		defer announce()
-		logsIn(d.files).Follow(ctx, nodes, d.logWrites(), visit)
+		logwatch.In(d.files).Follow(ctx, nodes, d.logWrites(), visit)
 	})
 	<-opened
 	return stop

@@ -10,6 +10,8 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/evidence"
+	"github.com/rashomon-io/rashomon/harness/internal/exits"
+	"github.com/rashomon-io/rashomon/harness/internal/starting"
 	"github.com/rashomon-io/rashomon/internal/analysis/logtimes"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/base/rundir"
@@ -18,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/node/inspect"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
+	"github.com/rashomon-io/rashomon/internal/trial/logwatch"
 	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
@@ -120,7 +123,7 @@ func (s *site) onDatedCluster(ctx context.Context, do visitor) (left, err error)
 			return left, err
 		}
 		s.trial.tell("setting the simulated date to %s UTC for %s", dates.Date().Format(time.DateTime), movedFor)
-		logs := string(logsIn(s.files))
+		logs := string(logwatch.In(s.files))
 		if err := errors.Join(os.RemoveAll(logs), os.MkdirAll(logs, 0o755)); err != nil {
 			return nil, fmt.Errorf("remove the logs of the first start: %w", err)
 		}
@@ -129,7 +132,7 @@ func (s *site) onDatedCluster(ctx context.Context, do visitor) (left, err error)
 
 // onCluster starts a cluster, calls do, and removes the cluster. left reports what could not be removed.
 func (s *site) onCluster(ctx context.Context, do visitor) (left, err error) {
-	t, logs := s.trial, logsIn(s.files)
+	t, logs := s.trial, logwatch.In(s.files)
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	s.guard.Fail = fail
@@ -137,21 +140,21 @@ func (s *site) onCluster(ctx context.Context, do visitor) (left, err error) {
 		defer logs.StartTrimming(func(message string) { t.tell("%s", message) })()
 		defer concurrently.Start(context.Background(), func(ctx context.Context) { logtimes.Poll(ctx, string(logs)) })()
 	}
-	waiting := &startWait{logf: t.tell}
+	waiting := &starting.Wait{Logf: t.tell}
 	env := &runenv.Env{
 		Settings:  t.Settings,
 		Secrets:   t.secrets,
 		KeyPrefix: t.keyPrefix,
-		Waiting:   waiting.failed,
+		Waiting:   waiting.Failed,
 		Logs:      string(logs),
 		Jobs:      t.policy.Needs(guarantee.LateEffects),
 	}
 	d := newDeployment(s)
 	if err := d.build(ctx, env); err != nil {
-		return nil, whyNot(ctx, err)
+		return nil, exits.WhyNot(ctx, err)
 	}
 	defer func() {
-		d.watch.end()
+		d.watch.End()
 		if err := env.Close(); err != nil {
 			t.tell("%v", err)
 		}

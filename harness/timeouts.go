@@ -8,10 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
-	"github.com/rashomon-io/rashomon/internal/analysis/failover"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
@@ -34,25 +32,6 @@ const (
 	defaultTimeout = pacing.MinTimeout
 	defaultRate    = 600 // also the highest derived rate
 
-	defaultStartTimeout      = 3 * time.Minute
-	firstReadyTimeout        = 500 * time.Millisecond // for the whole cluster
-	maxReadyTimeout          = 10 * time.Second       // per node
-	minLeaderTimeout         = 500 * time.Millisecond
-	defaultFailoverTimeout   = failover.DefaultTimeout
-	defaultRecoveryTimeout   = time.Minute
-	defaultMembershipTimeout = 20 * time.Second
-	maxFinalTimeout          = 10 * time.Minute
-
-	// longestHealthCheck is how much each retry of a health check may add to the start timeout, besides its interval.
-	longestHealthCheck = 10 * time.Second
-	// maxTimedRetries keeps a number that means "forever" from overflowing.
-	maxTimedRetries = 10_000
-
-	// startupFactor scales the measured start time to a limit for recovery or a membership change.
-	startupFactor = 2
-	// recoveryAttempts is how many client timeouts fit into the default limit for recovery. A system may drop the
-	// requests that reach it before it has recovered.
-	recoveryAttempts = 3
 )
 
 // automatic records which settings the user left to the harness.
@@ -99,55 +78,15 @@ func (t *resolver) adaptFaults() {
 func (t *resolver) askNemesis() { t.faults = abilitiesOf(t.Nemesis, t.Nodes) }
 
 // limits returns the limits of the trial's waits, as they are before the warm-up.
-func (t *trialPlan) limits() limits.Limits { return t.limitsWith(t.Timeout) }
-
-// limitsWith returns the limits that go with a client timeout.
-func (t *trialPlan) limitsWith(client time.Duration) limits.Limits {
-	const callsInFinalReads = 60 // A client timeout above one second lengthens the final operations.
+func (t *trialPlan) limits() limits.Limits {
 	return limits.Limits{
 		Requested: history.Timeouts(t.Timeouts),
 		Claim:     t.policy,
 		Virtual:   t.isVirtual(),
 		Cutoff:    t.args.Cutoff,
-		Start:     t.startTimeout(),
-		Client:    client,
-		Final:     min(max(finalBudget, callsInFinalReads*client), maxFinalTimeout),
+		Start:     cmp.Or(t.Timeouts.Start, limits.DefaultStart(t.Target.Services)),
 		Describe:  t.describeTimeout,
-	}
-}
-
-func (t *trialPlan) startTimeout() time.Duration {
-	return cmp.Or(t.Timeouts.Start, max(defaultStartTimeout, healthCheckTime(t.Target.Services)))
-}
-
-func (t *trialPlan) failoverTimeout() time.Duration {
-	return cmp.Or(t.Timeouts.Failover, defaultFailoverTimeout)
-}
-
-// healthCheckTime returns how long the health checks allow the services to start: the
-// longest sum along a chain of dependencies.
-func healthCheckTime(services cluster.Services) time.Duration {
-	chain := map[string]time.Duration{}
-	var visit func(name string) time.Duration
-	visit = func(name string) time.Duration {
-		if length, seen := chain[name]; seen {
-			return length
-		}
-		chain[name] = 0 // ends cycles
-		var before time.Duration
-		for other := range services.After[name] {
-			before = max(before, visit(other))
-		}
-		check := services.Checks[name]
-		attempts := time.Duration(min(check.Retries, maxTimedRetries)) * min(cmp.Or(check.Timeout, longestHealthCheck), longestHealthCheck)
-		chain[name] = before + check.Patience + attempts
-		return chain[name]
-	}
-	var longest time.Duration
-	for name := range services.Checks {
-		longest = max(longest, visit(name))
-	}
-	return longest
+	}.WithClient(t.Timeout)
 }
 
 // describeTimeout names a field of Timeouts, its value, and how the user can change it.
@@ -160,4 +99,15 @@ func (t *trialPlan) describeTimeout(field string, value time.Duration) string {
 		setting = fmt.Sprintf("--%s-timeout, or %[1]s-timeout under trial: in the target file", name)
 	}
 	return fmt.Sprintf("the %s timeout of %v (%s)", name, value.Round(time.Millisecond), setting)
+}
+
+// These are reserved for starting and for healing the cluster of a trial that a test will interrupt.
+const (
+	startReserve = 6 * time.Second
+	healReserve  = 5 * time.Second
+)
+
+// affordsFaults reports whether the test has time for a faults phase of that length.
+func (t *trialPlan) affordsFaults(length time.Duration) bool {
+	return t.limits().Affords(startReserve + t.Quiet + length + healReserve + t.Recovery)
 }

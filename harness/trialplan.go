@@ -6,14 +6,17 @@ import (
 	"io"
 	"slices"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/harness/internal/course"
 	"github.com/rashomon-io/rashomon/internal/analysis/policy"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/secrets"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/fault/requested"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
 	"github.com/rashomon-io/rashomon/internal/worlds"
 )
@@ -96,12 +99,7 @@ func (t *trialPlan) harmsDisks(ctx context.Context) bool {
 }
 
 // kinds are what the workload's own kinds mean.
-func (t *trialPlan) kinds() history.Kinds {
-	if own, ok := t.Workload.(OwnKinds); ok {
-		return own.Kinds()
-	}
-	return nil
-}
+func (t *trialPlan) kinds() history.Kinds { return capability.Kinds(t.Workload) }
 
 func (t *trialPlan) tell(format string, arguments ...any) {
 	oneline.Fprintf(t.Progress, "%s: %s\n", t.Target, t.secrets.Mask(fmt.Sprintf(format, arguments...)))
@@ -119,4 +117,12 @@ func (t *trialPlan) isVirtual() bool {
 // newGuard returns a guard for calls of the trial's target, workload and nemesis. The caller may replace its Fail.
 func (t *trialPlan) newGuard() *guard.Guard {
 	return &guard.Guard{Fail: func(error) {}, Describe: t.Target.describeCall, Logf: t.tell}
+}
+
+// partialCheck returns the check of what the trial has recorded so far.
+func (t *trialPlan) partialCheck() course.PartialCheck {
+	check := func(ctx context.Context, run *history.Run) checker.Result {
+		return t.Workload.Check(ctx, run, t.Options)
+	}
+	return course.PartialCheck{Dir: t.Dir, Pack: t.args.Pack, Check: check}
 }

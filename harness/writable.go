@@ -101,7 +101,7 @@ func (d *deployment) tryWrites(ctx context.Context, nodes []cluster.Node) *writa
 
 // acceptsWrite writes a key that nothing reads, so the write stays out of the history. A client that panics has no writes.
 func (d *deployment) acceptsWrite(ctx context.Context, node cluster.Node) bool {
-	ctx, cancel := context.WithTimeout(ctx, max(d.measured.timeout, writePatience))
+	ctx, cancel := context.WithTimeout(ctx, max(d.measured.Timeout, writePatience))
 	defer cancel()
 	own := newClients(d.trial, d.members, d.trial.newGuard())
 	key := driverrun.OwnKey + "." + node

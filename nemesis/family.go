@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/fault/family"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
+	"github.com/rashomon-io/rashomon/internal/trial/versions"
 )
 
 // A Family is one kind of fault. The built-in ones are of this type, and users write
@@ -67,7 +68,7 @@ type Hit struct {
 	Processes string         // of the nodes' processes, the name of those to hit alone; empty means all
 	Mode      string         // the one that was drawn
 
-	versions *harness.Versions // that nodes run
+	versions *versions.Versions // that nodes run
 	stage    *harness.Stage
 	leader   cluster.Node              // when the fault was aimed, if known
 	counts   map[history.Counter]int64 // the effects of a maintenance fault, which Inject fills in

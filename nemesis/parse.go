@@ -210,8 +210,8 @@ func (p *pick) chooseVariant(word faulttext.Word) error {
 // chooseRooms gives the pick the links between the word's groups of nodes.
 func (p *pick) chooseRooms(word faulttext.Word) error {
 	shape := rooms(faulttext.Fault{Rooms: word.Rooms}.String(), word.Groups)
-	if len(shape.members) > harness.MaxNodes {
-		return fmt.Errorf("rooms: %d nodes are listed, but a cluster has at most %d", len(shape.members), harness.MaxNodes)
+	if len(shape.members) > cluster.MaxNodes {
+		return fmt.Errorf("rooms: %d nodes are listed, but a cluster has at most %d", len(shape.members), cluster.MaxNodes)
 	}
 	p.shapes, p.whole = []Shape{shape}, false
 	return nil

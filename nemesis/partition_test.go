@@ -10,7 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 )
 
@@ -129,7 +128,7 @@ func TestImpossible(t *testing.T) {
 func TestPartitionProperties(t *testing.T) {
 	for _, s := range everything(&partition).shapes {
 		t.Run(s.Name, rapid.MakeCheck(func(t *rapid.T) {
-			count := rapid.IntRange(s.AtLeast, harness.MaxNodes).Draw(t, "nodes")
+			count := rapid.IntRange(s.AtLeast, cluster.MaxNodes).Draw(t, "nodes")
 			order := rapid.Permutation(cluster.Names(count)).Draw(t, "order")
 			before := slices.Clone(order)
 			hit := s.Choose(order)

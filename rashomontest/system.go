@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/describe/description"
 	"github.com/rashomon-io/rashomon/internal/describe/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/trial/drivers"
@@ -253,8 +254,8 @@ func (s System) validate(hasSteps bool) error {
 		return errors.New("System.Claims does not apply to a Model")
 	case !slices.Contains([]checker.Engine{"", checker.Porcupine, checker.Search, checker.Zones, checker.Polynomial}, checker.Engine(s.Engine)):
 		return fmt.Errorf("invalid System.Engine %q (want porcupine, search, zones or polynomial)", s.Engine)
-	case s.StartRestarts < -1 || s.StartRestarts > harness.MaxStartRestarts:
-		return fmt.Errorf("invalid System.StartRestarts %d (want at most %d, or -1 for none)", s.StartRestarts, harness.MaxStartRestarts)
+	case s.StartRestarts < -1 || s.StartRestarts > runpolicy.MaxStartRestarts:
+		return fmt.Errorf("invalid System.StartRestarts %d (want at most %d, or -1 for none)", s.StartRestarts, runpolicy.MaxStartRestarts)
 	case s.Leader != nil && s.Shards != nil:
 		return errors.New("System.Shards replaces Leader; set only one of them")
 	case s.Concurrency < 0 || s.Concurrency > harness.MaxConcurrency:
@@ -265,8 +266,8 @@ func (s System) validate(hasSteps bool) error {
 		return fmt.Errorf("invalid System.Duration %v (want a positive duration)", s.Duration)
 	case s.Rate < 0 && s.Rate != -1 || math.IsNaN(s.Rate) || math.IsInf(s.Rate, 0):
 		return fmt.Errorf("invalid System.Rate %v (want operations per second, or -1 for no limit)", s.Rate)
-	case s.Nodes < 0 || s.Nodes > harness.MaxNodes:
-		return fmt.Errorf("invalid System.Nodes %d (want 1 to %d)", s.Nodes, harness.MaxNodes)
+	case s.Nodes < 0 || s.Nodes > cluster.MaxNodes:
+		return fmt.Errorf("invalid System.Nodes %d (want 1 to %d)", s.Nodes, cluster.MaxNodes)
 	}
 	return nil
 }

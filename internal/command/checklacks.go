@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
 	"github.com/rashomon-io/rashomon/internal/analysis/kvop"
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/examine"
 )
 
 // unsampled are the optional operations that an examination may leave out, with the reasons.
@@ -26,7 +26,7 @@ var unsampled = []struct {
 
 // takeLacks removes the optional requests that the client declined from the look, and describes all that it lacks.
 // It also removes the creates that were rightly refused.
-func takeLacks(look *harness.Look) (lacks []string) {
+func takeLacks(look *examine.Look) (lacks []string) {
 	works := func(kind history.Kind) bool {
 		return slices.ContainsFunc(look.Operations, func(o history.Operation) bool { return o.Kind == kind && o.Outcome == history.OK })
 	}

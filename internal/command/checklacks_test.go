@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/sim"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/history/kv"
+	"github.com/rashomon-io/rashomon/internal/examine"
 	"github.com/rashomon-io/rashomon/targets/lww"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -95,7 +96,7 @@ func TestExaminationRunsOptionalOperations(t *testing.T) {
 			target.Claim = history.Claim{}
 			target.Open = func(context.Context, cluster.Cluster, cluster.Node) (harness.Client, error) { return store, nil }
 			trial := harness.Trial{Target: target, World: sim.World(), Nodes: 1, Seed: 1, Dir: t.TempDir()}
-			found, err := harness.Examine(t.Context(), trial, []harness.Sampler{&workloads.KV{}, &workloads.Watch{}})
+			found, err := examine.Target(t.Context(), trial, []harness.Sampler{&workloads.KV{}, &workloads.Watch{}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -121,7 +122,7 @@ func TestOnlyTheSecondCreateMayBeRefused(t *testing.T) {
 		{history.Fail, history.Fail, "create-if-absent failed on n1"},
 		{history.OK, history.Info, "create-if-absent failed on n1"},
 	} {
-		look := harness.Look{Workload: "register", Restart: 3, Operations: []history.Operation{
+		look := examine.Look{Workload: "register", Restart: 3, Operations: []history.Operation{
 			{Kind: history.Read, Node: "n1", Outcome: history.OK},
 			{Kind: history.CreateIfAbsent, Node: "n1", Outcome: c.first},
 			{Kind: history.CreateIfAbsent, Node: "n1", Outcome: c.second},

@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -22,6 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
+	"github.com/rashomon-io/rashomon/internal/examine"
 	"github.com/rashomon-io/rashomon/internal/node/runenv"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worlds"
@@ -138,7 +138,7 @@ func (f *trialFlags) checkTarget(command *cobra.Command, name string) error {
 
 // A page tells what an Examination has found.
 type page struct {
-	harness.Examination
+	examine.Examination
 	out   io.Writer
 	lacks []string // optional operations of the supported workloads
 
@@ -233,18 +233,18 @@ func (p page) conclude() bool {
 
 // working names the workloads of which everything works.
 func (p page) working() (names []string) {
-	return xslices.FilterMap(p.Looks, func(look harness.Look) (string, bool) {
+	return xslices.FilterMap(p.Looks, func(look examine.Look) (string, bool) {
 		return look.Workload, look.Lack == nil && len(failures(look)) == 0
 	})
 }
 
 // unsupported names the workloads that the target's clients cannot run.
 func (p page) unsupported() (names []string) {
-	return xslices.FilterMap(p.Looks, func(look harness.Look) (string, bool) { return look.Workload, look.Lack != nil })
+	return xslices.FilterMap(p.Looks, func(look examine.Look) (string, bool) { return look.Workload, look.Lack != nil })
 }
 
 func (p page) problems() (all []string) {
-	all = xslices.FlatMap(xslices.Filter(p.Looks, func(look harness.Look) bool { return look.Lack == nil }), p.explainedFailures)
+	all = xslices.FlatMap(xslices.Filter(p.Looks, func(look examine.Look) bool { return look.Lack == nil }), p.explainedFailures)
 	switch node := p.onlyServer(); {
 	case node == "" || len(all) == 0 || len(p.replicas()) > 0:
 	case p.leaderOnly:
@@ -269,7 +269,7 @@ func (p page) problems() (all []string) {
 }
 
 // explainedFailures adds a likely cause to the failures of a workload whose requests have no key, unless they have reached an object.
-func (p page) explainedFailures(look harness.Look) []string {
+func (p page) explainedFailures(look examine.Look) []string {
 	const advice = "; the key of these requests is empty, because the %s workload has only one object, so give that a name: " +
 		"write %[1]s{{.Key}} in place of {{.Key}}, or add such a prefix in a client program"
 	all := failures(look)
@@ -287,7 +287,7 @@ func (p page) explainedFailures(look harness.Look) []string {
 
 // replicas returns the nodes whose updates another one accepted in their place.
 func (p page) replicas() []cluster.Node {
-	operations := xslices.FlatMap(p.Looks, func(look harness.Look) []history.Operation { return look.Operations })
+	operations := xslices.FlatMap(p.Looks, func(look examine.Look) []history.Operation { return look.Operations })
 	return xslices.Distinct(xslices.FilterMap(operations, func(o history.Operation) (cluster.Node, bool) {
 		return o.Node, o.ServedBy != "" && !p.leaderOnly
 	}))
@@ -315,7 +315,7 @@ func (p page) onlyServer() (server cluster.Node) {
 
 // failures tells of each kind of operation that some nodes did not carry out, and of what they
 // did not do as claimed.
-func failures(look harness.Look) (all []string) {
+func failures(look examine.Look) (all []string) {
 	if !look.Works() {
 		o := look.Operations[0]
 		return []string{fmt.Sprintf("%s: no operation succeeded; %s on %s: %s (if the client does not support this workload, list the supported ones in the target file)", look.Workload, o.Kind, o.Node, cmp.Or(o.Error, outcome(o)))}

@@ -32,7 +32,7 @@ func (s slow) Supports(context.Context, cluster.Fault) error {
 func TestDoctorTellsThatItWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out, progress bytes.Buffer
-		if _, err := examine(t.Context(), slow{asked: new(int)}, &out, &progress); err != nil {
+		if _, err := diagnose(t.Context(), slow{asked: new(int)}, &out, &progress); err != nil {
 			t.Fatal(err)
 		}
 		if want := "world slow: probing, 2 s …\n"; progress.String() != want {

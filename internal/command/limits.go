@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 	"github.com/rashomon-io/rashomon/internal/node/aging"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
@@ -48,8 +49,8 @@ func (f *trialFlags) sound(command *cobra.Command) error {
 }
 
 func (f *trialFlags) soundNodes() error {
-	if f.given.Nodes < 1 || f.given.Nodes > harness.MaxNodes {
-		return badFlag("nodes", f.given.Nodes, "must be between 1 and %d", harness.MaxNodes)
+	if f.given.Nodes < 1 || f.given.Nodes > cluster.MaxNodes {
+		return badFlag("nodes", f.given.Nodes, "must be between 1 and %d", cluster.MaxNodes)
 	}
 	return nil
 }

@@ -172,7 +172,7 @@ compiles for minutes, which the first simulated run then need not do.`,
 			ctx, out, progress := command.Context(), command.OutOrStdout(), command.ErrOrStderr()
 			var all []worldDiagnosis
 			for _, world := range allWorlds {
-				diagnosis, err := examine(ctx, world, out, progress)
+				diagnosis, err := diagnose(ctx, world, out, progress)
 				if err != nil {
 					return err
 				}
@@ -210,8 +210,8 @@ func diagnoseWorld(ctx context.Context, world cluster.World, progress io.Writer)
 	return diagnosis, nil
 }
 
-// examine probes a world and prints the result as text.
-func examine(ctx context.Context, world cluster.World, out, progress io.Writer) (worldDiagnosis, error) {
+// diagnose probes a world and prints the result as text.
+func diagnose(ctx context.Context, world cluster.World, out, progress io.Writer) (worldDiagnosis, error) {
 	fmt.Fprintf(out, "world %s\n", world.Name())
 	diagnosis, err := diagnoseWorld(ctx, world, progress)
 	previous := ""

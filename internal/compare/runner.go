@@ -9,6 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/compare/experiment"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/internal/worlds"
@@ -77,7 +78,8 @@ func (r runner) run(ctx context.Context, timing spec.Trial, dir string) (outcome
 		return experiment.Outcome{Err: err}
 	}
 	if r.program != "" {
-		trial.Command, trial.Repeat = timing.Or(*r.described).Command(r.program), nil
+		trial.Command = timing.Or(*r.described).Command(r.program)
+		caller.Of(&trial).Repeat = nil
 	}
 	trial.Dir = dir
 	outcome.Run, outcome.Result, outcome.Err = harness.Run(ctx, trial)

@@ -52,7 +52,9 @@ func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.
 		base.World, command = worldrules.Linked(worldrules.Netns), c.command(spec.Trial{})
 	}
 	trial, err := c.options.Catalog.Apply(ctx, described.Or(spec.Trial{Engine: c.trial.Options.Engine}), base) // not a replayed run's engine
-	trial.Command, trial.Repeat, trial.Progress = command, nil, c.workerProgress()
+	trial.Command = command
+	trial.Progress = c.workerProgress()
+	caller.Of(&trial).Repeat = nil
 	if program := trial.Target.Program; program != nil && (trial.World.Name() == process.World().Name() || trial.World.Name() == "netns") {
 		trial.Target.Program = func(place cluster.Place) cluster.Program { return c.asTest(program(place), place) }
 	}

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
@@ -21,7 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
-// requestedTrial returns the trial that failedrun.TrialVariable, -rashomon.trial or harness.ReplayVariable requests of this call,
+// requestedTrial returns the trial that failedrun.TrialVariable, -rashomon.trial or replayVariable requests of this call,
 // if any, and how long to shrink it.
 func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok bool, err error) {
 	value := os.Getenv(failedrun.TrialVariable)
@@ -30,7 +29,7 @@ func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok
 		return trial, 0, ok, err
 	}
 	if value == "" {
-		trial.Replay = os.Getenv(harness.ReplayVariable)
+		trial.Replay = os.Getenv(replayVariable)
 		return trial, 0, trial.Replay != "", nil
 	}
 	var request failedrun.TrialRequest
@@ -127,3 +126,6 @@ func (c *checkCall) shortPackage() string {
 		return "./" + dir
 	}
 }
+
+// replayVariable is the environment variable that makes a test replay a run directory.
+const replayVariable = "RASHOMON_REPLAY"

@@ -11,6 +11,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
+	"github.com/rashomon-io/rashomon/internal/examine"
 	"github.com/rashomon-io/rashomon/internal/runfiles"
 	"github.com/rashomon-io/rashomon/internal/worker/catalog"
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
@@ -33,14 +34,14 @@ func TrialToExamine(ctx context.Context, c spec.Catalog, described spec.Trial, t
 	return trial, err
 }
 
-// Examine is like [harness.Examine] with the catalog's workloads. The trial is the result of
+// Examine is like [examine.Target] with the catalog's workloads. The trial is the result of
 // [TrialToExamine] for described, with a Dir and a Progress.
-func (f Foreground) Examine(ctx context.Context, c spec.Catalog, described spec.Trial, trial harness.Trial) (harness.Examination, error) {
+func (f Foreground) Examine(ctx context.Context, c spec.Catalog, described spec.Trial, trial harness.Trial) (examine.Examination, error) {
 	if f.binary.Path == "" {
-		return harness.Examine(ctx, trial, samplersOf(ctx, c, trial.Target))
+		return examine.Target(ctx, trial, samplersOf(ctx, c, trial.Target))
 	}
 	if _, err := pool.Foreground(ctx, f.binary, order{Trial: described, Examine: true}, trial.Dir, f.stdout, trial.Progress); err != nil {
-		return harness.Examination{}, err
+		return examine.Examination{}, err
 	}
 	return takeExamination(trial.Dir)
 }
@@ -56,7 +57,7 @@ func serveExamination(ctx context.Context, c spec.Catalog, described spec.Trial,
 		return err
 	}
 	trial.Dir, trial.Progress = dir, os.Stderr
-	found, err := harness.Examine(ctx, trial, samplersOf(ctx, c, target))
+	found, err := examine.Target(ctx, trial, samplersOf(ctx, c, target))
 	if err != nil {
 		return err
 	}
@@ -65,11 +66,11 @@ func serveExamination(ctx context.Context, c spec.Catalog, described spec.Trial,
 
 // A sentExamination has the errors of an examination as texts, because JSON cannot decode an error.
 type sentExamination struct {
-	Found  harness.Examination
+	Found  examine.Examination
 	Errors map[int]string // by index in errorsOf
 }
 
-func errorsOf(e *harness.Examination) []*error {
+func errorsOf(e *examine.Examination) []*error {
 	all := []*error{&e.LeaderErr, &e.Linked}
 	for i := range e.Looks {
 		all = append(all, &e.Looks[i].Lack)
@@ -77,7 +78,7 @@ func errorsOf(e *harness.Examination) []*error {
 	return all
 }
 
-func putExamination(dir string, found harness.Examination) error {
+func putExamination(dir string, found examine.Examination) error {
 	found.Looks = slices.Clone(found.Looks)
 	sent := sentExamination{found, map[int]string{}}
 	for i, err := range errorsOf(&sent.Found) {
@@ -89,12 +90,12 @@ func putExamination(dir string, found harness.Examination) error {
 	return runfiles.WriteJSON(filepath.Join(dir, examinationFile), sent)
 }
 
-func takeExamination(dir string) (harness.Examination, error) {
+func takeExamination(dir string) (examine.Examination, error) {
 	path := filepath.Join(dir, examinationFile)
 	defer os.Remove(path)
 	var sent sentExamination
 	if err := textfile.ReadJSON(path, &sent); err != nil {
-		return harness.Examination{}, fmt.Errorf("read what the worker has found: %w", err)
+		return examine.Examination{}, fmt.Errorf("read what the worker has found: %w", err)
 	}
 	for i, err := range errorsOf(&sent.Found) {
 		if message, failed := sent.Errors[i]; failed {

@@ -31,7 +31,7 @@ type order struct {
 	Inspection *inspect.Plan `json:"inspection,omitempty"`
 	Repeats    *repetition   `json:"repeats,omitempty"`
 	Foreground bool          `json:"foreground,omitempty"` // the user sees standard error, and keeps the run directory
-	Examine    bool          `json:"examine,omitempty"`    // call harness.Examine instead of harness.Run
+	Examine    bool          `json:"examine,omitempty"`    // call examine.Target instead of harness.Run
 }
 
 // A Pool runs trials in worker processes. It ages the clusters that they start from, and keeps the disks until it is closed.

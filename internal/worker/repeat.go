@@ -96,7 +96,7 @@ func (r Runner) resolveOrder(ctx context.Context, sent order, args *caller.Args)
 	}
 	recorded := recordedOrder{sent.Trial, resolved}
 	recorded.Trial.Target = ""
-	if trial.WorkloadFile != "" {
+	if caller.Of(&trial).WorkloadFile != "" {
 		recorded.Trial.Workload = ""
 	}
 	args.Order, err = json.Marshal(recorded)

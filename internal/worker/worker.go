@@ -101,6 +101,7 @@ func (r Runner) run(ctx context.Context, described order, dir string) (checker.R
 	if trial.Age > 0 {
 		args.AgedBy = AgingWorkload(ctx, trial)
 	}
+	args.Origin = caller.Of(&trial).Origin
 	*caller.Of(&trial) = args
 	_, result, err := harness.Run(ctx, trial)
 	if failed := args.Inspection.Save(dir); failed != nil {

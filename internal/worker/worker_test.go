@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/build/slim"
+	"github.com/rashomon-io/rashomon/internal/examine"
 )
 
 func TestPartsOfATargetFile(t *testing.T) {
@@ -36,9 +37,9 @@ func TestOtherProgramsAreTheirOwnWorkers(t *testing.T) {
 }
 
 func TestExaminationReachesTheParent(t *testing.T) {
-	want := harness.Examination{
+	want := examine.Examination{
 		World: "sim", Killed: "n1", LeaderErr: errors.New("no leader"), Linked: errors.New("a direct link"),
-		Looks: []harness.Look{
+		Looks: []examine.Look{
 			{Workload: "register", Restart: 1, Operations: []history.Operation{{Kind: history.Read, Outcome: history.Info, Error: "timeout"}}},
 			{Workload: "set", Lack: errors.New("no add")},
 		},

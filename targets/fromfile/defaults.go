@@ -11,6 +11,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
 )
 
@@ -39,8 +40,8 @@ type trialDefaults struct {
 
 func (d *trialDefaults) validate() error {
 	switch {
-	case d.Nodes != nil && (*d.Nodes < 1 || *d.Nodes > harness.MaxNodes):
-		return fmt.Errorf("trial: nodes: %d is out of range (want 1 to %d)", *d.Nodes, harness.MaxNodes)
+	case d.Nodes != nil && (*d.Nodes < 1 || *d.Nodes > cluster.MaxNodes):
+		return fmt.Errorf("trial: nodes: %d is out of range (want 1 to %d)", *d.Nodes, cluster.MaxNodes)
 	case d.Concurrency != nil && (*d.Concurrency < 1 || *d.Concurrency > harness.MaxConcurrency):
 		return fmt.Errorf("trial: concurrency: %d is out of range (want 1 to %d)", *d.Concurrency, harness.MaxConcurrency)
 	case d.Rate != nil && (*d.Rate == 0 || math.IsNaN(*d.Rate) || math.IsInf(*d.Rate, 0)):

@@ -25,6 +25,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 	"github.com/rashomon-io/rashomon/internal/base/yamlfile"
 	"github.com/rashomon-io/rashomon/internal/describe/description"
 	nodeprograms "github.com/rashomon-io/rashomon/internal/describe/programs"
@@ -236,8 +237,8 @@ func (f *file) validate() error {
 		return fmt.Errorf("ready: invalid value %q (want read, write, or a step)", f.Ready.word)
 	case f.Leader.word != "" && (f.Leader.word != byClient || f.Client.program == nil):
 		return fmt.Errorf("leader: invalid value %q (want a step, or \"client\" if the client is a program)", f.Leader.word)
-	case valueOf(f.StartRestarts) < 0 || valueOf(f.StartRestarts) > harness.MaxStartRestarts:
-		return fmt.Errorf("start-restarts: %d is out of range (want 0 to %d)", *f.StartRestarts, harness.MaxStartRestarts)
+	case valueOf(f.StartRestarts) < 0 || valueOf(f.StartRestarts) > runpolicy.MaxStartRestarts:
+		return fmt.Errorf("start-restarts: %d is out of range (want 0 to %d)", *f.StartRestarts, runpolicy.MaxStartRestarts)
 	}
 	if err := cmp.Or(f.validateLimits(), f.eachRole(f.validateGo), f.eachRole(f.validateInit), f.validateClientPackage()); err != nil {
 		return err

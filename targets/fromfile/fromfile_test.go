@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/docker"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/examine"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/internal/testtier/speed"
 	"github.com/rashomon-io/rashomon/nemesis"
@@ -102,7 +103,7 @@ func TestPythonAtFirstSight(t *testing.T) {
 				t.Fatal(err)
 			}
 			trial := harness.Trial{Target: target, World: process.World(), Nodes: 3, Timeout: 5 * time.Second, Dir: t.TempDir()}
-			found, err := harness.Examine(t.Context(), trial, []harness.Sampler{workloads.Register{}, workloads.Counter{}})
+			found, err := examine.Target(t.Context(), trial, []harness.Sampler{workloads.Register{}, workloads.Counter{}})
 			if err != nil {
 				t.Fatal(err)
 			}

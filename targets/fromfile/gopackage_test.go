@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/internal/build/gobuild"
+	"github.com/rashomon-io/rashomon/internal/examine"
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
@@ -149,7 +150,7 @@ func TestGoPackagesRunAsProcesses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	found, err := harness.Examine(t.Context(), harness.Trial{Target: target, World: process.World(), Nodes: 3, Timeout: 5 * time.Second, Dir: t.TempDir()},
+	found, err := examine.Target(t.Context(), harness.Trial{Target: target, World: process.World(), Nodes: 3, Timeout: 5 * time.Second, Dir: t.TempDir()},
 		[]harness.Sampler{workloads.Register{}})
 	if err != nil {
 		t.Fatal(err)

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/examine"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -114,7 +115,7 @@ func TestEveryClientProgramRunsInsideTheNetwork(t *testing.T) {
 	t.Parallel()
 	trial, dir := briefTrial(t, listener+"port: 7001\nclient: [sh, client.sh]\nleader: client\nready: read",
 		shellClient(`*'"open"'*) echo "$(readlink /proc/self/ns/net) $line" >>seen ;;`))
-	if _, err := harness.Examine(t.Context(), trial, []harness.Sampler{workloads.Register{}}); err != nil {
+	if _, err := examine.Target(t.Context(), trial, []harness.Sampler{workloads.Register{}}); err != nil {
 		t.Fatal(err)
 	}
 	host, err := os.Readlink("/proc/self/ns/net")
@@ -299,7 +300,7 @@ func TestExamineWorkloadsThatShareATopic(t *testing.T) {
 	t.Parallel()
 	for _, keys := range []string{"client: [SELF, test-topic]", "client: [SELF, test-topic, n2]\nleader-only: true\nready: read"} {
 		trial, dir := briefTrial(t, listener+keys, "")
-		found, err := harness.Examine(t.Context(), trial, []harness.Sampler{workloads.Set{}, workloads.Log{}})
+		found, err := examine.Target(t.Context(), trial, []harness.Sampler{workloads.Set{}, workloads.Log{}})
 		if err != nil || found.Return == 0 {
 			t.Fatalf("%s: back after %v, %v", keys, found.Return, err)
 		}

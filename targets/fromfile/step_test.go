@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
+	"github.com/rashomon-io/rashomon/internal/examine"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/targets/internal/dockertest"
 	"github.com/rashomon-io/rashomon/targets/internal/nodetest"
@@ -266,7 +267,7 @@ func works(t *testing.T, file string, world cluster.World, nodes int, samplers .
 	if err != nil {
 		t.Fatal(err)
 	}
-	found, err := harness.Examine(t.Context(), harness.Trial{Target: target, World: world, Nodes: nodes, Timeout: 5 * time.Second, Dir: t.TempDir()}, samplers)
+	found, err := examine.Target(t.Context(), harness.Trial{Target: target, World: world, Nodes: nodes, Timeout: 5 * time.Second, Dir: t.TempDir()}, samplers)
 	if err != nil || target.Leaderships != nil && found.Leader == "" || found.Return <= 0 {
 		t.Fatalf("%v: %+v", err, found)
 	}

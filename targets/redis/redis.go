@@ -89,7 +89,7 @@ const defaultLease = 2 * time.Second
 
 // The ranges of options.
 const (
-	maxReplicas = harness.MaxNodes - 1
+	maxReplicas = cluster.MaxNodes - 1
 	minLease    = 10 * time.Millisecond
 	maxLease    = time.Hour
 )

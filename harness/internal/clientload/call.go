@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
 // A call is one try of an operation. One goroutine runs it and another may abandon it. The first to
@@ -64,35 +65,35 @@ func (c *call) run() bool {
 		s.lane.Invoke(&c.operation)
 	}
 	s.calling.Store(true)
-	session, asked := s.session, c.operation // copied, because another goroutine may take over the seat
+	client, asked := s.session, c.operation // copied, because another goroutine may take over the seat
 	asked.Key = s.load.KeyPrefix + asked.Key
 	watch := time.AfterFunc(c.timeout+guard.Grace, c.abandon)
-	output, err := c.invoke(c.confined(), session, asked)
+	output, err := c.invoke(c.confined(), client, asked)
 	watch.Stop()
 	if !c.take() {
 		return false
 	}
 	c.err = err
-	Conclude(&c.operation, output, err)
+	session.Conclude(&c.operation, output, err)
 	c.operation.ServedBy = c.servedBy()
 	s.complete(&c.operation)
 	return true
 }
 
 // invoke calls the session's client, after opening one if there is none.
-func (c *call) invoke(ctx context.Context, present *Session, operation history.Operation) (output history.Value, err error) {
+func (c *call) invoke(ctx context.Context, present *session.Session, operation history.Operation) (output history.Value, err error) {
 	defer c.guard(&err)
 	if key := c.seat.load.KeyPrefix; key != "" && operation.Key == key {
 		err = &UnkeyedError{c.seat.load.Workload, operation.Kind}
 		c.seat.load.Guard.Fail(err)
-		return history.Value{}, Definite(err) // nothing was sent
+		return history.Value{}, session.Definite(err) // nothing was sent
 	}
 	if present != nil {
 		return present.Invoke(ctx, operation)
 	}
 	opened, err := c.seat.load.Open(ctx, operation.Node)
 	if err != nil {
-		return history.Value{}, Definite(err) // nothing was sent
+		return history.Value{}, session.Definite(err) // nothing was sent
 	}
 	if !c.adopt(opened) {
 		opened.Close()
@@ -128,7 +129,7 @@ func DescribeCall(o *history.Operation) string {
 }
 
 // adopt gives the session to the seat, unless the call has been abandoned.
-func (c *call) adopt(opened *Session) bool {
+func (c *call) adopt(opened *session.Session) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.taken {

@@ -3,10 +3,12 @@ package clientload
 import (
 	"math/rand/v2"
 	"time"
+
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
 const (
-	// maxBackOff is how often RetryPause is doubled at most.
+	// maxBackOff is how often session.RetryPause is doubled at most.
 	maxBackOff = 4
 	// restPerOperation is roughly the idle time of a traced cluster that costs as much as one operation.
 	restPerOperation = 5 * time.Millisecond
@@ -42,5 +44,5 @@ func (s *seat) retryPause(r *Round) time.Duration {
 			doublings /= max(len(s.load.Serving()), 1)
 		}
 	}
-	return RetryPause << min(doublings, maxBackOff)
+	return session.RetryPause << min(doublings, maxBackOff)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
 // guestTimeout is the least timeout of an operation of [Load.Do]. Its caller may assert that it succeeds, so a busy machine
@@ -26,7 +27,7 @@ type guests struct {
 func (l *Load) Do(ctx context.Context, node cluster.Node, operation history.Operation) (history.Value, error) {
 	s := l.takeGuest(node)
 	if s == nil {
-		return history.Value{}, Definite(fmt.Errorf("%s has no clients", node))
+		return history.Value{}, session.Definite(fmt.Errorf("%s has no clients", node))
 	}
 	if restarted := l.Situation.Restarted(node); s.session != nil && restarted > s.answered { // Its connection is gone.
 		s.sit(node)

@@ -20,17 +20,12 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 	"github.com/rashomon-io/rashomon/internal/trial/settle"
 )
 
 // stopBudget is how long client calls may take to return after their client is closed.
 const stopBudget = 5 * time.Second
-
-// A Session is an open client that is bound to the workload.
-type Session struct {
-	Invoke func(context.Context, history.Operation) (history.Value, error)
-	Close  func()
-}
 
 // Config is what the workers need.
 type Config struct {
@@ -62,7 +57,7 @@ type Config struct {
 
 	// Open opens a client for a node, and Completed receives every completed operation. Both are
 	// called concurrently.
-	Open      func(context.Context, cluster.Node) (*Session, error)
+	Open      func(context.Context, cluster.Node) (*session.Session, error)
 	Completed func(*history.Operation)
 }
 
@@ -104,7 +99,7 @@ type Load struct {
 }
 
 // New returns a load with one worker for each of the sessions, which may be nil.
-func New(c Config, sessions []*Session) *Load {
+func New(c Config, sessions []*session.Session) *Load {
 	l := &Load{Config: c, Ledger: service.NewLedger(c.LeaderOnly), Settling: settle.NewTracker(c.Kinds(), !c.LeaderOnly)}
 	l.keys.tracker, l.slots = service.NewKeys(), len(l.Serving())
 	if c.TCPBackoff {

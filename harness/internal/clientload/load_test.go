@@ -15,6 +15,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
 // n1Down is a cluster in which only n1 is not running.
@@ -49,12 +50,12 @@ func script(t *testing.T, words string, run func(*Load)) string {
 	for word := range strings.FieldsSeq(words) {
 		answers <- word
 	}
-	open := func(context.Context, cluster.Node) (*Session, error) {
+	open := func(context.Context, cluster.Node) (*session.Session, error) {
 		closed := make(chan struct{})
 		invoke := func(context.Context, history.Operation) (none history.Value, err error) {
 			switch <-answers {
 			case "refuse":
-				err = Definite(errors.New("refused"))
+				err = session.Definite(errors.New("refused"))
 			case "reset":
 				err = errors.New("reset")
 			case "hang":
@@ -62,14 +63,14 @@ func script(t *testing.T, words string, run func(*Load)) string {
 			}
 			return none, err
 		}
-		return &Session{Invoke: invoke, Close: func() { close(closed) }}, nil
+		return &session.Session{Invoke: invoke, Close: func() { close(closed) }}, nil
 	}
 	var calls []string
 	l := New(Config{
 		Members: members, Recorder: recorder, Guard: &guard.Guard{}, Calibration: pacing.NewCalibration(time.Second, 100, history.Derived{}),
 		Kinds: func() history.Kinds { return nil }, Open: open,
 		Completed: func(o *history.Operation) { calls = append(calls, fmt.Sprintf("%d@%s", o.Process, o.Node)) },
-	}, make([]*Session, 1))
+	}, make([]*session.Session, 1))
 	run(l)
 	if err := errors.Join(l.Close(), recorder.Close()); err != nil {
 		t.Error(err)

@@ -13,12 +13,10 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/recording"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
 const (
-	// RetryPause is how long a worker waits after a refusal and before it repeats an operation, so that
-	// a dead node does not fill the disk with failures.
-	RetryPause = 10 * time.Millisecond
 	// finalTries limits how often a final operation is tried.
 	finalTries = 20
 )
@@ -33,14 +31,14 @@ type seat struct {
 	home       cluster.Node // where the worker was pinned when it last looked
 	node       cluster.Node // where its client is now
 	process    int
-	processes  atomic.Int64 // how many it has had after its first
-	session    *Session     // nil if no client is open
+	processes  atomic.Int64     // how many it has had after its first
+	session    *session.Session // nil if no client is open
 	previous   *history.Operation
-	search     leaderSearch  // used if only the leader serves
-	former     *Session      // at the node that the search has just left
-	calling    atomic.Bool   // whether an operation waits for its answer
-	answered   time.Duration // when the last one that got an answer was invoked
-	unanswered int           // how many operations in a row got no answer
+	search     leaderSearch     // used if only the leader serves
+	former     *session.Session // at the node that the search has just left
+	calling    atomic.Bool      // whether an operation waits for its answer
+	answered   time.Duration    // when the last one that got an answer was invoked
+	unanswered int              // how many operations in a row got no answer
 }
 
 func (s *seat) observes() bool { return s.index >= len(s.load.ownSeats()) }

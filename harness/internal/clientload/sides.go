@@ -8,6 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
 // During the partitions of a comparison, a client is located at its node and reaches only what that node reaches. The
@@ -45,7 +46,7 @@ func (s *seat) stayOnSide() {
 // awaitRoute blocks, as a silent partition would, until the call may reach the node or has timed out.
 func (c *call) awaitRoute(node cluster.Node) {
 	for c.seat.load.Situation.separates(c.origin, node) {
-		if !concurrently.Sleep(c.ctx, RetryPause) {
+		if !concurrently.Sleep(c.ctx, session.RetryPause) {
 			c.heldBack.Store(true)
 			return
 		}

@@ -11,11 +11,11 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/clientload"
 	"github.com/rashomon-io/rashomon/harness/internal/final"
 	"github.com/rashomon-io/rashomon/internal/base/concurrently"
 	"github.com/rashomon-io/rashomon/internal/node/aging"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
+	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
 // Aged describes the data that a cluster had before the trial.
@@ -24,7 +24,7 @@ type Aged struct {
 	Workload   string // the name of the workload that wrote it, or "" if that is unknown
 	LeaderOnly bool   // whether one node's answer is enough
 	// Open returns a session of that workload.
-	Open func(context.Context, cluster.Node) (*clientload.Session, error)
+	Open func(context.Context, cluster.Node) (*session.Session, error)
 }
 
 // An agedRead is a read of one key of the sample through one node.
@@ -92,7 +92,7 @@ func (c Check) awaitAged(ctx context.Context, reads []*agedRead) (wrong []*agedR
 
 // readAged makes those of the reads that go through the node, up to the first error.
 func (c Check) readAged(ctx context.Context, node cluster.Node, reads []*agedRead) error {
-	var session *clientload.Session
+	var client *session.Session
 	for _, read := range reads {
 		if read.node != node {
 			continue
@@ -101,13 +101,13 @@ func (c Check) readAged(ctx context.Context, node cluster.Node, reads []*agedRea
 		o.Node = node
 		ctx, cancel := context.WithTimeout(ctx, max(c.Limits.Client, final.Patience))
 		var err error
-		if session == nil {
-			if session, err = guard.Call(ctx, c.Load.Guard, "the target's Open", func(ctx context.Context) (*clientload.Session, error) { return c.Aged.Open(ctx, node) }); err == nil {
-				defer session.Close()
+		if client == nil {
+			if client, err = guard.Call(ctx, c.Load.Guard, "the target's Open", func(ctx context.Context) (*session.Session, error) { return c.Aged.Open(ctx, node) }); err == nil {
+				defer client.Close()
 			}
 		}
 		if err == nil {
-			o.Output, err = guard.Call(ctx, c.Load.Guard, "a client call", func(ctx context.Context) (history.Value, error) { return session.Invoke(ctx, o) })
+			o.Output, err = guard.Call(ctx, c.Load.Guard, "a client call", func(ctx context.Context) (history.Value, error) { return client.Invoke(ctx, o) })
 		}
 		cancel()
 		if err != nil {

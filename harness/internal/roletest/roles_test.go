@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/examine"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/testtier"
 	"github.com/rashomon-io/rashomon/reports"
@@ -156,7 +157,7 @@ func TestComparisonHasCasesForEachRole(t *testing.T) {
 
 func TestExaminationRestartsEveryRole(t *testing.T) {
 	for s, want := range map[service]checker.Verdict{"": checker.Valid, volatile: checker.Invalid} {
-		found, err := harness.Examine(t.Context(), newTrial(t, s, "none"), []harness.Sampler{workloads.Counter{}})
+		found, err := examine.Target(t.Context(), newTrial(t, s, "none"), []harness.Sampler{workloads.Counter{}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -52,6 +52,9 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
+// Rest is like Sleep, but always returns false once ctx has ended.
+func Rest(ctx context.Context, d time.Duration) bool { return Sleep(ctx, d) && ctx.Err() == nil }
+
 // Every calls f at the end of each period, until ctx ends.
 func Every(ctx context.Context, period time.Duration, f func()) {
 	tick := time.NewTicker(period)

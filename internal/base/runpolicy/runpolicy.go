@@ -84,3 +84,6 @@ const Stable = 10 * time.Second
 func StableAfter(last time.Duration) time.Duration {
 	return min(max(last+last/4, Stable), 2*time.Minute)
 }
+
+// MaxStartRestarts limits how often a node may be restarted before its cluster is first ready.
+const MaxStartRestarts = 100

@@ -14,6 +14,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/cases"
 	"github.com/rashomon-io/rashomon/internal/fault/faulttext"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/internal/worlds"
@@ -49,7 +50,7 @@ type measurement struct {
 }
 
 // repeatsEarlierRun reports whether the trial takes its timing from a recorded run.
-func repeatsEarlierRun(t harness.Trial) bool { return t.ReplayOf != "" || len(t.Waits) > 0 }
+func repeatsEarlierRun(t harness.Trial) bool { return caller.Of(&t).ReplayOf != "" || len(t.Waits) > 0 }
 
 // withCases returns the trial's faults with a timing for their cases. It returns false unless they are a
 // schedule whose times are open.

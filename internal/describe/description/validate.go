@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/rashomon-io/rashomon/harness"
+	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/internal/analysis/topology"
 	"github.com/rashomon-io/rashomon/internal/base/runpolicy"
 )
@@ -62,8 +62,8 @@ func (s System) validateSharedProgram() *Problem {
 }
 
 func (s System) validateNodes(r Role) *Problem {
-	if r.Nodes < 0 || r.Nodes > harness.MaxNodes {
-		return r.problem(s.Dialect.Names.Nodes, fmt.Errorf("%d is out of range (want 1 to %d)", r.Nodes, harness.MaxNodes))
+	if r.Nodes < 0 || r.Nodes > cluster.MaxNodes {
+		return r.problem(s.Dialect.Names.Nodes, fmt.Errorf("%d is out of range (want 1 to %d)", r.Nodes, cluster.MaxNodes))
 	}
 	if err := topology.ValidateServing(r.Serves, r.Dependency); err != nil {
 		return &Problem{Role: r.Name, Err: fmt.Errorf("%w; remove one of the two settings", err)}

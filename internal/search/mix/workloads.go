@@ -10,6 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/workloadtable"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/guarantee"
+	"github.com/rashomon-io/rashomon/internal/trial/capability"
 )
 
 // workloadNames are the names of the built-in workloads, best first.
@@ -45,7 +46,7 @@ func (c Config) canRun(ctx context.Context, workload harness.Workload) bool {
 	if deletes := max(c.Fixed.Deletes, c.Trial.Deletes); deletes > 0 && !deletesOnRequest(ctx, target, workload) {
 		return false
 	}
-	if failFast := c.Fixed.FailFast || c.Trial.FailFast; failFast && harness.CanFailFast(workload) != nil {
+	if failFast := c.Fixed.FailFast || c.Trial.FailFast; failFast && capability.CanFailFast(workload) != nil {
 		return false
 	}
 	return harness.CheckValueSize(ctx, target, workload, max(c.Fixed.ValueSize, c.Trial.ValueSize)) == nil

@@ -9,11 +9,6 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// A Workload is the part of harness.Workload that checks a run.
-type Workload interface {
-	Check(context.Context, *history.Run, checker.Options) checker.Result
-}
-
 // CheckEngine returns an error if the workload's checker refuses the engine. A workload does not expose its model, so
 // CheckEngine has it check an empty history. An empty engine is the default, which always works.
 func CheckEngine(ctx context.Context, workload Workload, engine checker.Engine) error {

@@ -20,6 +20,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/describe/programs"
 	"github.com/rashomon-io/rashomon/internal/describe/typedmodel"
 	"github.com/rashomon-io/rashomon/internal/fault/requested"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
 	"github.com/rashomon-io/rashomon/internal/worker/catalog"
 	"github.com/rashomon-io/rashomon/internal/worker/worldsetup"
@@ -135,7 +136,7 @@ func (c Catalog) Resolve(ctx context.Context, t Trial) (harness.Trial, error) {
 	}
 	if c.Program != "" {
 		trial.Command = t.Command(c.Program)
-		trial.Repeat = func(timing harness.Timing) string { return t.withTiming(timing).Command(c.Program) }
+		caller.Of(&trial).Repeat = func(timing caller.Timing) string { return t.withTiming(timing).Command(c.Program) }
 	}
 	return trial, nil
 }
@@ -186,7 +187,7 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 				trial.Target.Claim.Known = general.Known
 			}
 		}
-		if trial.WorkloadFile, err = filepath.Abs(t.Workload); err != nil {
+		if caller.Of(&trial).WorkloadFile, err = filepath.Abs(t.Workload); err != nil {
 			return trial, err
 		}
 	case t.Workload != "" && (trial.Workload == nil || trial.Workload.Name() != t.Workload):
@@ -233,7 +234,7 @@ func (c Catalog) applyWorkload(ctx context.Context, t Trial, trial harness.Trial
 	if err := harness.CheckValueSize(ctx, trial.Target, trial.Workload, t.ValueSize); err != nil {
 		return trial, fmt.Errorf("--value-size: %s: %w", trial.Target, err)
 	}
-	if err := harness.CanFailFast(trial.Workload); t.FailFast && err != nil {
+	if err := capability.CanFailFast(trial.Workload); t.FailFast && err != nil {
 		return trial, fmt.Errorf("--%w", err)
 	}
 	return trial, nil

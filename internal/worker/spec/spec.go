@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/nemesis"
 )
 
@@ -101,7 +102,7 @@ func (t Trial) Command(program string) string {
 }
 
 // withTiming returns t with the timing that the harness chose while it ran t.
-func (t Trial) withTiming(timing harness.Timing) Trial {
+func (t Trial) withTiming(timing caller.Timing) Trial {
 	chosen := Trial{Timeout: timing.Timeout, Rate: max(timing.Rate, 0), Quiet: timing.Quiet, Waits: timing.Waits}
 	if timing.Paced && len(timing.Waits) == 0 {
 		chosen.Interval = nemesis.DefaultInterval

@@ -12,6 +12,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/nemesis"
 	"github.com/rashomon-io/rashomon/workloads"
 )
@@ -36,7 +37,7 @@ func TestRepeatCommandHasTheChosenTiming(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for want, timing := range map[string]harness.Timing{
+	for want, timing := range map[string]caller.Timing{
 		"rashomon run store --nodes 3 --warmup 1s --seed 7": {},
 		"rashomon run store --interval 1.5s --nodes 3 --rate 600 --warmup 1s --timeout 250ms --seed 7": {
 			Timeout: 250 * time.Millisecond, Rate: 600, Paced: true,
@@ -46,7 +47,7 @@ func TestRepeatCommandHasTheChosenTiming(t *testing.T) {
 			Waits: []history.Wait{{Fault: 1, Heal: true, Length: 17200 * time.Millisecond}, {Fault: 2, Length: 800 * time.Millisecond}},
 		},
 	} {
-		if got := trial.Repeat(timing); got != want {
+		if got := caller.Of(&trial).Repeat(timing); got != want {
 			t.Errorf(" got %s\nwant %s", got, want)
 		}
 	}
