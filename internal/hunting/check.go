@@ -85,6 +85,7 @@ func newCheckCall(t testing.TB, mode Mode, trial harness.Trial, options Options)
 	applyTestFlags(&trial, &options)
 	c := &checkCall{t: t, trial: trial, options: options, mode: mode, relay: newRelay(t), stopProgress: func() {}}
 	c.id, c.assigned = caller.Begin(t)
+	c.inDefaultWorld = trial.World == nil && testFlags.world == ""
 	if trial.World == nil {
 		var err error
 		if c.trial, err = worldsetup.Choose(t.Context(), trial, worldsetup.Request{Simulate: true}); err != nil {
@@ -116,6 +117,8 @@ type checkCall struct {
 	mode     Mode
 	// fromSeed is the first seed, once the call runs new trials instead of saved or requested ones.
 	fromSeed uint64
+	// inDefaultWorld means that neither the trial nor a flag has named a world.
+	inDefaultWorld bool
 	// movedFrom is the trial's own world, if it runs in another.
 	movedFrom string
 	// progressFile, if not empty, is the file through which workers report the progress of their trials.

@@ -19,6 +19,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
+	"github.com/rashomon-io/rashomon/internal/worker/worldsetup"
 )
 
 // nodeArgument and a cluster.Place in JSON end the arguments of a test binary that runs as a node.
@@ -52,6 +53,10 @@ func (c *checkCall) resolve(ctx context.Context, described spec.Trial) (harness.
 		base.World, command = worldrules.Linked(worldrules.Netns), c.command(spec.Trial{})
 	}
 	trial, err := c.options.Catalog.Apply(ctx, described.Or(spec.Trial{Engine: c.trial.Options.Engine}), base) // not a replayed run's engine
+	if err == nil && c.inDefaultWorld {
+		linked := func(name string) (cluster.World, error) { return worldrules.Linked(name), nil }
+		trial = worldsetup.Request{Lookup: linked}.FollowFaults(ctx, trial)
+	}
 	trial.Command = command
 	trial.Progress = c.workerProgress()
 	caller.Of(&trial).Repeat = nil

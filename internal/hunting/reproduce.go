@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/testflags"
 	"github.com/rashomon-io/rashomon/internal/base/timespan"
@@ -20,7 +21,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 )
 
-// requestedTrial returns the trial that failedrun.TrialVariable, -rashomon.trial or replayVariable requests of this call,
+// requestedTrial returns the trial that failedrun.TrialVariable, -rashomon.trial or harness.ReplayVariable requests of this call,
 // if any, and how long to shrink it.
 func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok bool, err error) {
 	value := os.Getenv(failedrun.TrialVariable)
@@ -29,7 +30,7 @@ func (c *checkCall) requestedTrial() (trial spec.Trial, shrink time.Duration, ok
 		return trial, 0, ok, err
 	}
 	if value == "" {
-		trial.Replay = os.Getenv(replayVariable)
+		trial.Replay = os.Getenv(harness.ReplayVariable)
 		return trial, 0, trial.Replay != "", nil
 	}
 	var request failedrun.TrialRequest
@@ -126,6 +127,3 @@ func (c *checkCall) shortPackage() string {
 		return "./" + dir
 	}
 }
-
-// replayVariable is the environment variable that makes a test replay a run directory.
-const replayVariable = "RASHOMON_REPLAY"

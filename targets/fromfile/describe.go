@@ -54,7 +54,6 @@ func (s *system) describe() description.System {
 	d.Readiness.IsFatal = isBroken
 	d.Load = description.Load{Client: s.hasClient(), Drivers: s.Drivers != nil}
 	d.Worlds = s.describeWorlds()
-	d.Worlds.FollowFaults = true
 	d.Membership = s.describeMembership()
 	d.InstallClients = s.install()
 	return d

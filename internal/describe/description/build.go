@@ -34,7 +34,7 @@ func (s System) Build() harness.Target {
 	}
 	target.World, target.WorldReason = s.chooseWorld()
 	declared := caller.TraitsOf(&target)
-	declared.WorldFollowsFaults = s.Worlds.FollowFaults
+	declared.WorldFollowsFaults = s.Worlds.Named == nil
 	if s.InstallClients != nil {
 		target.Install = s.InstallClients
 		declared.InstallBuildsClients = true

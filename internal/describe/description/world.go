@@ -20,8 +20,6 @@ type Worlds struct {
 	DockerReason string
 	// Defaults are the worlds that may become the target's own, or nil. If another suits the nodes, each trial chooses.
 	Defaults []cluster.World
-	// FollowFaults lets a trial of local processes move to network namespaces if its faults need them.
-	FollowFaults bool
 	// Obstacle, if not empty, says what besides the nodes keeps the simulation from being the default.
 	Obstacle string
 	// SimulationReason says why the simulation is the default, if it is.

@@ -48,13 +48,10 @@ func Choose(ctx context.Context, trial harness.Trial, r Request) (_ harness.Tria
 		return trial, nil
 	}
 	trial.Target.WorldReason = cmp.Or(trial.Target.WorldReason, reason)
-	if local && caller.TraitsOf(&trial.Target).WorldFollowsFaults {
-		r.fitFaults(ctx, &trial)
-	}
 	if trial.Target.WorldReason != "" {
 		trial.Target.World = trial.World
 	}
-	return trial, nil
+	return r.FollowFaults(ctx, trial), nil
 }
 
 // find returns the named world or, if the name is empty, the default and any reason for it.
@@ -120,30 +117,34 @@ func simulated(target harness.Target) cluster.Program {
 	return cluster.Program{}
 }
 
-// fitFaults makes netns the World or the Fallback of a trial of local processes, if its faults call for that.
-func (r Request) fitFaults(ctx context.Context, trial *harness.Trial) {
+// FollowFaults takes a trial in a default world. If that runs local processes of a described target, it makes netns
+// the World or the Fallback where the faults call for that.
+func (r Request) FollowFaults(ctx context.Context, trial harness.Trial) harness.Trial {
 	needs := []cluster.Fault{cluster.CutFault}
 	if trial.Nemesis != nil {
 		needs = trial.Nemesis.Needs()
 	}
-	if len(needs) == 0 {
-		return
+	mayMove := trial.World.Name() == worldrules.Process && caller.TraitsOf(&trial.Target).WorldFollowsFaults
+	if !mayMove || len(needs) == 0 {
+		return trial
 	}
 	namespaces, _, err := r.find(worldrules.Netns, trial.Target)
 	if err != nil || namespaces.Name() != worldrules.Netns {
-		return
+		return trial
 	}
 	for _, fault := range needs {
 		if slices.Contains(worlds.Faults, fault) && trial.World.Supports(ctx, fault) != nil && namespaces.Supports(ctx, fault) == nil {
 			trial.World, trial.Fallback = namespaces, nil
+			trial.Target.World = namespaces
 			if trial.Target.WorldReason != "" {
 				trial.Target.WorldReason += ", and "
 			}
 			trial.Target.WorldReason += fmt.Sprintf("the process world cannot inject %s faults", fault)
-			return
+			break
 		}
 		if fault == cluster.CutFault || fault == cluster.DelayFault || fault == cluster.RateFault {
 			trial.Fallback = namespaces
 		}
 	}
+	return trial
 }
