@@ -87,6 +87,11 @@
 // decided counts, and all other keys are unknown; so is a key whose search would
 // outgrow the memory, while the others go on.
 //
+// The polynomial methods for sets, counters, queues, locks, banks and IDs follow Lee and Mathur (arXiv 2410.04581) and
+// Abdulla et al. (arXiv 2509.17795). Banks and counters with unequal increments also get a beam search, which a replay
+// verifies, and which can only prove that a history is valid. KV and Watch replay the updates in the order of their revisions,
+// and search for the places of unknown ones. Without revisions, Watch orders events by real time and unique values.
+//
 // # Trials
 //
 // A run of this harness, unlike a history from elsewhere, says what else happened, and

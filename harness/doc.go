@@ -2,6 +2,13 @@
 // cluster while a nemesis injects faults; the history is recorded, and a
 // checker asks whether one sequential history explains it.
 //
+//	trial := harness.Trial{Target: target, Workload: workloads.Register{}, Nemesis: nemesis.Partitions(), World: process.World()}
+//	run, result, err := harness.Run(ctx, trial)
+//	if err != nil {
+//		log.Fatal(err)
+//	}
+//	fmt.Println(harness.Summary(run, result))
+//
 // For a first test, use package rashomontest, which builds on this one.
 //
 // A [Trial] runs a [Target], the system under test, in a cluster.World. Its [Workload] generates the clients'

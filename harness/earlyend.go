@@ -75,7 +75,7 @@ func (v violated) progressLine(claim policy.Policy) string {
 	return v.Error()
 }
 
-// Complete implements history.Observer.
+// Complete implements runfiles.Observer.
 func (w *watching) Complete(op *history.Operation) {
 	w.Stream.Complete(op)
 	if alarm := w.Alarm(); alarm != nil && w.tell != nil {

@@ -105,3 +105,6 @@ type Replayer interface {
 	Nemesis
 	Replay(events []history.Event) (Nemesis, error)
 }
+
+// ReplayVariable is the environment variable that makes package rashomontest replay a run directory.
+const ReplayVariable = "RASHOMON_REPLAY"

@@ -27,7 +27,7 @@ import (
 // A site is where the cluster of a plan runs: in the time and the file system of its world.
 type site struct {
 	trial    *trialPlan
-	files    string                      // the run directory's name inside the world; see cluster.Virtual
+	files    string                      // the run directory's name inside the world; see worlds.Virtual
 	aside    func(func(context.Context)) // calls a function in real time
 	guard    *guard.Guard                // its Fail ends the trial
 	redactor *evidence.Redactor

@@ -24,7 +24,7 @@ type Subject interface {
 
 // Run runs one trial, and fails the test unless the system keeps its promises. Like the command "rashomon run", it
 // uses five nodes and the default faults, unless the subject says otherwise. The faults last for 20 seconds, plus the time
-// for which they wait for failovers. Run logs the path of the report, also after a pass.
+// for which they wait for failovers, which may add a minute. Run logs the path of the report, also after a pass.
 //
 // An inconclusive trial, such as one in which no write succeeded, fails the test too. The result is zero if the trial
 // ended before it was checked.

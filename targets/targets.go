@@ -1,4 +1,6 @@
-// Package targets lists the built-in systems, one folder a system.
+// Package targets lists the built-in systems, one folder a system. The command runs them by name:
+//
+//	rashomon run raft:reads=local
 package targets
 
 import (

@@ -1,6 +1,13 @@
 // Package workloads holds what clients do to a system, and what must then hold:
 // one file a workload. Each names the small interface that a target's client
 // implements to get it.
+//
+// A client gets a workload by having its methods, such as those of [RegisterClient]. A System chooses one by name, and a
+// harness.Trial by value:
+//
+//	trial.Workload = workloads.Register{ReadPercent: 90}
+//
+// [New] makes a workload of your own operations and model.
 package workloads
 
 import (

@@ -1,6 +1,14 @@
 // Package anomaly names what a history can show that no order explains, and what a
 // trial can show besides.
 //
+// A claim names them, and a checker.Result has a [Violation] for each:
+//
+//	for _, v := range result.Violations {
+//		if v.Anomaly == anomaly.StaleRead {
+//			fmt.Println(v.Sentence)
+//		}
+//	}
+//
 // # Cases
 //
 // An observer is an acknowledged read or compare-and-set, or a failed

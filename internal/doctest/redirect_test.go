@@ -23,7 +23,7 @@ func TestHTTPClientsAndRedirects(t *testing.T) {
 	}
 	const dialStore = "\nvar dial = store.Dial\n"
 	for name, client := range map[string]string{
-		"guide":   readPage(t, "docs/containers.md").blocks[0].code + dialStore,
+		"guide":   readPage(t, "docs/containers.md").blocks[1].code + dialStore,
 		"example": read("rashomontest/example_test.go") + dialStore,
 		"init":    read("internal/command/internal/scaffold/templates/client_test.go.tmpl"),
 	} {

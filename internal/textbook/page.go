@@ -105,7 +105,7 @@ func writeList(w io.Writer, claims []Claim) {
 	reports.WriteTable(w, []string{"experiment", "claims", "source"}, rows)
 }
 
-// writeJSON formats value as history.WriteJSON does.
+// writeJSON formats value as runfiles.WriteJSON does.
 func writeJSON(w io.Writer, value any) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetIndent("", "  ")

@@ -1,6 +1,8 @@
 // Package images finds container images of real systems, also where no registry
 // can be reached: on a plane, behind a firewall, in a sandboxed CI machine.
 //
+//	image, err := images.Ensure(ctx, engine, "redis:7", os.Stderr)
+//
 // An image is known by its official reference, such as "redis:7". Who can pull it
 // gets it. Who cannot gets a local equivalent with the same programs in PATH, made
 // of Debian's packages.

@@ -188,10 +188,10 @@ const worldName = "attach"
 
 func (world) Name() string { return worldName }
 
-// Size implements cluster.Standing.
+// Size implements worlds.Standing.
 func (w world) Size() int { return len(w.of.Nodes) }
 
-// KeyPrefix implements cluster.Standing.
+// KeyPrefix implements worlds.Standing.
 func (w world) KeyPrefix() string { return w.of.Prefix }
 
 func (w world) Supports(_ context.Context, fault cluster.Fault) error {

@@ -8,7 +8,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
-// Activity implements cluster.Metered.
+// Activity implements worlds.Metered.
 func (c *containers) Activity(ctx context.Context) (worlds.Activity, error) {
 	activity, err := c.Links.Activity(ctx, c.spec.Nodes)
 	for name, disk := range activity.Disks {

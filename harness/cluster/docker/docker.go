@@ -1,6 +1,15 @@
 // Package docker is the world of containers: any image, every fault, and no
 // trace. It needs a Docker engine with Linux containers.
 //
+// A test only has to import rashomontest/containers. A program calls [Main] first, because its own binary is the agent:
+//
+//	func main() {
+//		docker.Main()
+//		trial.World = docker.World()
+//		run, result, err := harness.Run(ctx, trial)
+//		// ...
+//	}
+//
 // # Nodes
 //
 // A node is three containers. Its *holder* owns the network interface with
@@ -30,6 +39,9 @@
 // The engine accepts connections to a published port even if the node is down. Clients therefore
 // reach it through a proxy in the harness, which refuses them while the node does (forward.go), and
 // which also injects the faults of their links.
+//
+// Which faults work is found by building a cluster of one node. A command or test binary does that once, and shares
+// the answer with its workers through gobuild.SharedDir.
 //
 // # Companions
 //

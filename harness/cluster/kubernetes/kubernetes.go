@@ -233,7 +233,7 @@ func (c *pods) Start(ctx context.Context, name cluster.Node) error {
 	return c.Act(ctx, "start", name, (*node).start)
 }
 
-// Activity implements cluster.Metered.
+// Activity implements worlds.Metered.
 func (c *pods) Activity(ctx context.Context) (worlds.Activity, error) {
 	return c.Links.Activity(ctx, c.spec.Nodes)
 }

@@ -19,7 +19,7 @@ import (
 
 type nodes = lifecycle.Nodes[*run, *node]
 
-// namespaces is a cluster.Metered.
+// namespaces is a worlds.Metered.
 type namespaces struct {
 	nodes
 	agents.Injector[*run, *node]
@@ -64,7 +64,7 @@ func (c *namespaces) Collect(ctx context.Context, name cluster.Node, dir string,
 	})
 }
 
-// Activity implements cluster.Metered.
+// Activity implements worlds.Metered.
 func (c *namespaces) Activity(ctx context.Context) (worlds.Activity, error) {
 	activity, err := c.Links.Activity(ctx, slices.Sorted(maps.Keys(c.machines)))
 	for name, disk := range activity.Disks {

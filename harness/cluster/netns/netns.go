@@ -1,6 +1,12 @@
 // Package netns is the world of local processes that each have their own IP address and host name.
 // It needs Linux with unprivileged user namespaces, but no root, containers or images.
 //
+// Use it for a server that needs an address of its own, or for faults of single packets:
+//
+//	system.World = netns.World()
+//	system.Faults = "partition,loss"
+//	rashomontest.Run(t, system)
+//
 // # Namespaces
 //
 // A cluster is one user namespace. Its hub has a bridge, and each node has network, UTS, IPC, PID and

@@ -9,7 +9,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
-// Activity implements cluster.Metered.
+// Activity implements worlds.Metered.
 func (l *loopback) Activity(context.Context) (worlds.Activity, error) {
 	activity := worlds.Activity{Links: l.network.Usage(), Disks: map[cluster.Node]worlds.DiskUsage{}}
 	for name, n := range l.nodes {

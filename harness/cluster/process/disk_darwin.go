@@ -7,6 +7,7 @@ import (
 	"syscall"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 const mountScript = ""
@@ -23,6 +24,6 @@ func newDisk(string) *disk { return nil }
 
 func (*disk) serve(context.Context, int, io.Writer) error { return errNoDisks }
 func (*disk) Harm(cluster.Harm) error                     { return errNoDisks }
-func (*disk) Activity() cluster.DiskActivity              { return cluster.DiskActivity{} }
+func (*disk) Activity() worlds.DiskActivity               { return worlds.DiskActivity{} }
 func (*disk) Lost() []string                              { return nil }
 func (*disk) Close()                                      {}

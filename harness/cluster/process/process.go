@@ -3,6 +3,11 @@
 // Package process is the world of operating-system processes on loopback. It
 // needs no privileges and nothing installed.
 //
+// Use it to run a Go package in real time, instead of simulating it:
+//
+//	system.World = process.World()
+//	rashomontest.Run(t, system)
+//
 // # Nodes
 //
 // A node is a process in a process group of its own, with a data directory on
@@ -61,6 +66,8 @@
 // must listen with SO_REUSEADDR, as servers do who want to be restarted. Nodes'
 // ports lie below the ephemeral range where possible; inside it, a client that
 // dials a port where nobody listens can end up connected to itself.
+//
+// Only 127.0.0.1 is used, because macOS has no other loopback address.
 //
 // # Leaving nothing behind
 //

@@ -7,7 +7,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
-// Activity implements cluster.Metered.
+// Activity implements worlds.Metered.
 func (s *simulation) Activity(context.Context) (worlds.Activity, error) {
 	activity := worlds.Activity{
 		Links:  make(map[cluster.Link]worlds.Usage, len(s.network.links)),

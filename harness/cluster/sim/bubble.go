@@ -46,7 +46,7 @@ type bubble struct {
 	onBeat atomic.Pointer[func()] // set only for an inspection
 }
 
-// Live implements cluster.Virtual.
+// Live implements worlds.Virtual.
 func (world) Live(ctx context.Context, seed uint64, dir string, f func(ctx context.Context, dir string, aside func(func()))) error {
 	overlay.Seed(seed)
 	showLabels()
@@ -74,7 +74,7 @@ func outsideOf(ctx context.Context) outside {
 	return func(job func(context.Context)) { job(context.WithoutCancel(ctx)) }
 }
 
-// Repeats implements cluster.Deterministic.
+// Repeats implements worlds.Deterministic.
 func (world) Repeats() bool { return overlay.Repeats() }
 
 // showLabels has the trace of a panic tell whether a node's goroutine did it.

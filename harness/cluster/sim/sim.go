@@ -1,6 +1,11 @@
 // Package sim runs a cluster in virtual time. The clock jumps to the next timer whenever all goroutines
 // are blocked, so a trial takes a fraction of its duration.
 //
+// It is the default for a Go package. An executable or an image is simulated on request:
+//
+//	system.World = sim.World()
+//	rashomontest.Hunt(t, system)
+//
 // # Nodes
 //
 // A node is its [cluster.Program]'s Package, its Main or Run function, its image, or the executable at its Path.

@@ -1,4 +1,9 @@
 // Package driving runs the drivers of a trial, and records their runs as operations.
+//
+// Target files, rashomontest and package antithesis only make plans, which a drivers.Source returns. Each run is one
+// operation (see package driverrun), which the checker separates from those of the clients. The check runs once. A load
+// is spread over the nodes at which it worked before the faults. A trial without a client is one of drivers with an
+// empty plan.
 package driving
 
 import (

@@ -1,5 +1,8 @@
 // Package final ends a trial's load. It issues the final operations, and repeats them until the system has settled or
 // has stopped making progress.
+//
+// Settling only decides how long to wait. The last round of reads is recorded as the final phase, so no checker knows
+// about the repetition.
 package final
 
 import (

@@ -1,4 +1,9 @@
-// Package leading asks each node of a trial, again and again, whether it leads, and records the answers as spans.
+// Package leading finds out who leads. A [Query] answers the nemesis and the pacer, whether the target has functions for
+// that, a line in its logs or a probe.
+//
+// For the claim "one leader", a [Watcher] asks each node by itself, again and again, and records consecutive yes answers as
+// spans. A span is marked if only failed queries separate it from the one before. The checker compares the spans as they are
+// to find a violation, and with those gaps filled to find a doubt.
 package leading
 
 import (

@@ -1,5 +1,8 @@
 // Package readback checks that a settled system keeps its data: that which an aged cluster had before the trial, and
 // that which must survive a restart of all nodes.
+//
+// The restart would cure a node that hangs or lags, so it comes after every other check. Before the reads after it
+// replace the earlier ones, the workload checks whether those would have decided the trial.
 package readback
 
 import (

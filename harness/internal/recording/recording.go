@@ -8,14 +8,14 @@ import (
 	"github.com/rashomon-io/rashomon/internal/runfiles"
 )
 
-// A Recorder is a [history.Recorder] that masks secrets in free text. It leaves keys, values and names as they are,
+// A Recorder is a [runfiles.Recorder] that masks secrets in free text. It leaves keys, values and names as they are,
 // because verdicts and replays depend on them.
 type Recorder struct {
 	*runfiles.Recorder
 	secrets *secrets.Set
 }
 
-// New is like [history.NewRecorder]. The set may be nil, and may grow during the recording.
+// New is like [runfiles.NewRecorder]. The set may be nil, and may grow during the recording.
 func New(dir string, set *secrets.Set) (*Recorder, error) {
 	recorder, err := runfiles.NewRecorder(dir)
 	if err != nil {

@@ -3,6 +3,17 @@
 //
 // Every operation of a history is evidence, whether a client of the workload or an observer sent it. A time in which no
 // request went to a node is unmeasured, and counts neither as service nor as an outage.
+//
+// # Recovery
+//
+// A [Ledger] says, for each node and each kind of request, whether it was served, not served or not observed. It, the
+// pacer and the checker classify an operation only by opclass.RequestOf. [Ledger.Lapses] decides whether a system has
+// recovered, both for the trial's waits and for the verdict. Clients and drivers each fill a ledger during the trial,
+// and the checker builds the same from the history. The trial's recovery.Nodes adds whether a node is up.
+//
+// Other questions have rules of their own: [Record.Recovered] measures how long a recovery took, the pacer decides when
+// a failover has happened, and the shrinker whether a smaller run can still show a failure to recover. Package failover
+// finds in a record's figures the faults under which no node took over.
 package service
 
 import (

@@ -1,6 +1,13 @@
 // Package experiment runs the trials of a comparison, for the command and for go test alike. It measures each system,
 // derives one timing that suits the slowest, and runs all systems with it. The caller decides in which process a
 // trial runs, and reports the results.
+//
+// The plan is an ordinary spec.Trial whose faults include the word "cases", so workers and replays need nothing else.
+//
+// Cases have no clock faults over them, because those can suspend a failover, as in Sentinel's TILT mode. The clock
+// case is a separate trial, because a wrong timestamp stays in the data. The search for an unnamed leader uses very
+// short cuts, because a follower that returns from a long one can force an election, and the leader could then escape
+// every turn.
 package experiment
 
 import (

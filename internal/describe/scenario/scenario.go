@@ -2,6 +2,9 @@
 //
 // A [Scenario] is the nemesis of an ordinary trial. The harness runs its function as a driver, the steps order their faults
 // from package nemesis, and the load records their operations. Recovery, final reads and checks are those of any trial.
+//
+// The steps first run on an untouched system. harness/ownwrites.go decides whether they must run again, with writes
+// before them that show which nodes accept any.
 package scenario
 
 import (

@@ -54,8 +54,8 @@ type method int
 
 const (
 	asPlanned method = iota
-	healing          // see history.Explanation.Healed
-	sameTime         // see history.Explanation.SameTime
+	healing          // see runfiles.Explanation.Healed
+	sameTime         // see runfiles.Explanation.SameTime
 )
 
 // A continuation is what a search asks for.

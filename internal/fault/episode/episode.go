@@ -1,6 +1,19 @@
 // Package episode describes episodes. An episode is a short sequence of ordinary faults at the same nodes, whose steps
 // follow what the system does instead of a clock. Hunts choose episodes, the nemesis plays them, and the harness adapts
 // its load to their cues.
+//
+// This package has their dimensions, and package mix draws them so that they cover pairs of choices. The director of
+// package nemesis plays them as ordinary faults, and records cues between those (see package cue). The harness reacts
+// to the cues alone: it thins the load, and package guests issues deletes and reads. So a replay by time only has to
+// record the same cues again, and the shrinker knows nothing of episodes. The checker reads their cues only to decide
+// whether a failover was tested.
+//
+// Each fault records its [Part]. An episode's random choices do not depend on earlier episodes, so a replay can leave
+// out some parts and still play the others.
+//
+// A single trial with the default timing borrows the cues (nemesis/cued.go). When its schedule has ended,
+// harness/replicareads.go gives the director a stage of its own, on which that promotes the victims. A replay repeats
+// the promotions by their goal instead of by time, because another node may lead.
 package episode
 
 import "slices"

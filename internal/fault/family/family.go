@@ -158,7 +158,7 @@ type JepsenWords struct {
 }
 
 // Named returns the built-in family of that name, or else the default row of a custom one. If the name may be that of a
-// custom family that replaces a built-in one, and the difference matters, use package rowof.
+// custom family that replaces a built-in one, and the difference matters, use marks.RowOf.
 func Named(name string) *Row {
 	for _, row := range All {
 		if row.Name == name {

@@ -207,7 +207,7 @@ func isEDN(begin []byte) bool {
 var ErrNoOperations = errors.New("contains no client operations")
 
 // Read reads a history in any of the forms that the package comment describes.
-// An error in it is a *history.LineError. It parses on all cores, and needs memory in
+// An error in it is a *textfile.LineError. It parses on all cores, and needs memory in
 // proportion to the file; one operation may have 64 MiB of text.
 func Read(r io.Reader, o Options) (Import, error) { return read(r, o, chunkSize) }
 

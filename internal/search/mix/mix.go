@@ -6,6 +6,32 @@
 // correct system must survive.
 //
 // Each such choice is a dimension with weighted options, and [deal] makes them all.
+//
+// # Adding an option
+//
+// Add it to a dimension, never as a share of the seeds. What the search learns must depend neither on real time nor on
+// the order in which trials finish. A pattern of faults describes a class of bugs; the schedule of one known bug
+// belongs in a regression test.
+//
+// Every option takes seeds from the others, so it must earn its place with a bug that hunts miss, or find less often,
+// without it. To test that, remove it and compare hunts from several seeds, on these bugs:
+//
+//   - Episodes (two faults at one node, reads through a new leader, crashes during a catch-up, a single node):
+//     lease-wall-clock in benchmarks/unseen; ignored-snapshot, commit-before-snapshot and lone-voter-read in
+//     benchmarks/reported.
+//   - Links that keep stalling: b8 in benchmarks/unseen.
+//   - Faults at sites, large values and full disks: overwrite-in-place, long-record-dropped and short-write in
+//     benchmarks/classicbugs.
+//   - Old clusters, the POSIX rule and wrong clocks: install-not-saved and snapshot-index-race, wal-no-dir-sync, and
+//     lease-wall-clock in benchmarks/unseen.
+//   - Delayed goroutines (delayLevels in package sim): late-fill in harness/cluster/sim/testdata/cachedstore.
+//   - Workloads favored for the code they reach: the half "develop" of benchmarks/reported.
+//   - Delayed lock holders in a Main (HolderGap in package sim): shared-lock and other-lock in
+//     rashomontest/holders_test.go.
+//   - All settings changed together, few or many clients, and a single node: etcd's bugs 19179, 17780 and 14370 in
+//     docs/results/published-bugs.md.
+//
+// The search does not schedule the messages of an election, because that is not known to find more bugs.
 package mix
 
 import (

@@ -3,6 +3,10 @@
 // The best answer comes from replays that leave events out, and is saved as a [Record]. Without one, the run's own
 // evidence may link some faults to the violation: those that fit its anomaly, at its nodes, in the time between the last right
 // answer and the first wrong one. If neither points to an event, reports say that the cause was not found.
+//
+// For the evidence, a scene says where and when the violation arose, and each fault gets a fit to it. Package failedrun
+// then replays the best suspects alone, and leaves out further events (inspect.Selection) by probabilistic delta
+// debugging. This package stores that result, and words either source for the terminal and the pages.
 package cause
 
 import (

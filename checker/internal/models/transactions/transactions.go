@@ -46,6 +46,18 @@
 //
 // Each anomaly is told with a few transactions, restricted to what matters of them, for which
 // Porcupine finds no order. What it does not confirm refutes no level.
+//
+// # The order of register writes
+//
+// It is not recorded. For any two writes, one must precede the other, together with all its readers. Like Cobra (OSDI
+// 2020) and PolySI (VLDB 2023), the checker prunes and searches:
+//
+//  1. Start from the order of acknowledgement, and try the real-time levels first, since they imply the others. If
+//     the times contradict the reads, as in logs that were joined client by client, estimate when each transaction
+//     ran instead.
+//  2. Where a read contradicts the order, choose an order for the two writes. Learn from choices that close a cycle.
+//  3. Where progress stalls, add every edge that reachability forces within a window of nearby transactions.
+//  4. Replay the final order against the recorded reads.
 package transactions
 
 import (

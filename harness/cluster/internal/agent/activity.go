@@ -24,7 +24,7 @@ type NodeActivity struct {
 	Disk    *worlds.DiskUsage           `json:"disk,omitempty"`
 }
 
-// Activity implements cluster.Metered for a cluster of these nodes.
+// Activity implements worlds.Metered for a cluster of these nodes.
 func (l Links) Activity(ctx context.Context, nodes []cluster.Node) (worlds.Activity, error) {
 	answers := make([]Response, len(nodes))
 	err := concurrently.Each(xslices.Indices[int](len(nodes)), func(i int) (err error) {

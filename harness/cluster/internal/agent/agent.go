@@ -11,6 +11,23 @@
 // so nobody else can speak to it and no partition cuts it off. It is a dead
 // man's switch: when its input ends, because the harness closed it or died, the
 // agent undoes everything and exits.
+//
+// # Faults
+//
+//   - Partitions are nftables drops on INPUT at both ends. Dropping on OUTPUT would give UDP senders EPERM.
+//   - A power loss stops the processes, drops all traffic and kills them. A rule on OUTPUT answers each TCP segment
+//     with a reset, which destroys the socket. The agent makes waiting sockets send one, because not every kernel has
+//     SOCK_DESTROY.
+//   - Delay and loss use NFQUEUE on INPUT, because many kernels lack netem and TCP collapses if it is done on OUTPUT.
+//     The queue also draws the packets to lose or duplicate, because Docker Desktop's kernel lacks nft_numgen.
+//   - Lost replies use that queue too, at the caller, where it drops the first segment of a reply and what follows
+//     it. Only one agent gets each fault. If several nodes could be the caller, their sockets show which has recently
+//     had a reply.
+//   - Clock faults patch the process's own copy of the vDSO (see package vdso), because libfaketime cannot reach
+//     static Go programs.
+//
+// The netns world runs the same agent in a user namespace, which a Go program cannot join. So PID 1 of each node starts
+// programs and creates sockets for the harness there.
 package agent
 
 import (

@@ -3,6 +3,9 @@
 // Whatever publishes such a port accepts a connection before it knows whether the node will, and then can only
 // close it. The client must assume that its request was applied. The addresses of this package refuse
 // connections while the node does, as the port of a local process would.
+//
+// The probe for whether a node listens never completes its handshake, because servers such as Galera take the first
+// connection for their peer.
 package forward
 
 import (

@@ -45,7 +45,7 @@ type closedLayout struct {
 }
 
 // A Tree stores the names and contents that processes see. Its methods skip evidence files (see
-// cluster.IsEvidence). They are called with the Disk locked, so they must not call it.
+// worlds.IsEvidence). They are called with the Disk locked, so they must not call it.
 type Tree interface {
 	// OpenAll opens the regular files whose paths match, in lexical order. Paths start with a slash.
 	// The caller closes the files, even if there is an error.

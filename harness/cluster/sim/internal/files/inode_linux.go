@@ -42,7 +42,7 @@ type inode struct {
 	text     func() string // of a generated file
 	real     bool          // it mirrors a file of the real file system
 	bound    bool          // it is a symbolic link that is always followed; see Disk.bind
-	evidence bool          // see cluster.IsEvidence
+	evidence bool          // see worlds.IsEvidence
 
 	generator func() []Entry // of a directory in /proc
 	editor    editor         // of a generated file that is writable
