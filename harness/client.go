@@ -8,6 +8,13 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/session"
 )
 
+// A Client is used by one process at a time. It implements the interfaces of
+// the workloads that it supports, such as workloads.RegisterClient. Close may be
+// called while a call hangs, and should make it return.
+type Client interface {
+	Close() error
+}
+
 // A Connector is a [Client] that takes long to become usable, for example because it starts a
 // program. The harness opens and connects one for each worker before the load begins, so that this
 // time neither counts against the system nor competes with it.
@@ -30,13 +37,6 @@ type Connector interface {
 // ServedBy does nothing if ctx does not belong to an operation, or if node is not a member of the
 // cluster.
 func ServedBy(ctx context.Context, node cluster.Node) { clientload.ServedBy(ctx, node) }
-
-// A Client is used by one process at a time. It implements the interfaces of
-// the workloads that it supports, such as workloads.RegisterClient. Close may be
-// called while a call hangs, and should make it return.
-type Client interface {
-	Close() error
-}
 
 // ErrPrecondition is the error of an operation whose precondition did not hold:
 // the system answered, and the answer was no. It is definite.

@@ -1,10 +1,7 @@
 package harness
 
 import (
-	"cmp"
-
 	"github.com/rashomon-io/rashomon/harness/history"
-	"github.com/rashomon-io/rashomon/harness/internal/phases"
 	"github.com/rashomon-io/rashomon/internal/analysis/opclass"
 	"github.com/rashomon-io/rashomon/internal/analysis/service"
 )
@@ -40,25 +37,6 @@ func (w *workers) followingKeys(worker int, generator Generator) Generator {
 				postponed = &next
 				return history.Operation{Kind: history.Read, Key: key}, true
 			}
-		}
-		return next, ok
-	})
-}
-
-// followingLeases makes some of a generator's acquires ask for the overdue lock.
-func followingLeases(w *phases.Leases, generator Generator) Generator {
-	if w == nil {
-		return generator
-	}
-	return GeneratorFunc(func(turn *Turn) (history.Operation, bool) {
-		next, ok := generator.Next(turn)
-		if next.Kind == history.Release && w.TakeAbandonment(next.Key) {
-			turn.round.Retire() // A client that stays open may renew the lease.
-			turn.Previous = &history.Operation{Kind: history.Release, Key: next.Key}
-			return generator.Next(turn)
-		}
-		if next.Kind == history.Acquire {
-			next.Key = cmp.Or(w.Due(turn.Now), next.Key)
 		}
 		return next, ok
 	})

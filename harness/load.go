@@ -12,6 +12,8 @@ import (
 	"github.com/rashomon-io/rashomon/harness/internal/observer"
 	"github.com/rashomon-io/rashomon/harness/internal/phases"
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
+	"github.com/rashomon-io/rashomon/internal/analysis/policy"
+	"github.com/rashomon-io/rashomon/internal/guarantee"
 	"github.com/rashomon-io/rashomon/internal/trial/guard"
 	"github.com/rashomon-io/rashomon/internal/trial/settle"
 )
@@ -159,4 +161,9 @@ func throttled(l *clientload.Load, generator Generator) Generator {
 			}
 		}
 	})
+}
+
+// removes reports whether the worker may remove elements, which it must have read before.
+func (w Worker) removes() bool {
+	return w.Deletes > 0 || w.CanDelete && policy.Of(*w.Claim).Needs(guarantee.Removes)
 }

@@ -10,18 +10,6 @@ import (
 	"github.com/rashomon-io/rashomon/internal/trial/versions"
 )
 
-// Liveness is the trial's part of a liveness check. At the end of the faults phase, a [Nemesis] heals
-// a majority of the members, leaves the other faults in place, and calls Await.
-type Liveness struct {
-	// Claim says which faults may stay in place.
-	Claim history.Availability
-	// Possible returns why the check does not apply at the moment, or nil.
-	Possible func() error
-	// Await waits, within the recovery timeout, until the quorum acknowledges an update and a read,
-	// and records a [history.Liveness] event. It may be called after the context of Play has ended.
-	Await func(quorum []cluster.Node)
-}
-
 // A Nemesis plays faults on a Stage.
 type Nemesis interface {
 	// Name is the one that --nemesis takes.
@@ -103,4 +91,16 @@ type Stage struct {
 	// Record stamps the event with the run's clock and writes it down. It may
 	// be called concurrently.
 	Record func(history.Event)
+}
+
+// Liveness is the trial's part of a liveness check. At the end of the faults phase, a [Nemesis] heals
+// a majority of the members, leaves the other faults in place, and calls Await.
+type Liveness struct {
+	// Claim says which faults may stay in place.
+	Claim history.Availability
+	// Possible returns why the check does not apply at the moment, or nil.
+	Possible func() error
+	// Await waits, within the recovery timeout, until the quorum acknowledges an update and a read,
+	// and records a [history.Liveness] event. It may be called after the context of Play has ended.
+	Await func(quorum []cluster.Node)
 }

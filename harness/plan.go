@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -124,5 +125,51 @@ func OneAtATime(plan Plan) Plan {
 			})
 		}
 		return all
+	}
+}
+
+// await waits until the channel is closed, or something comes out of it. It returns
+// false if the load ends before.
+func (t *Turn) await(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		if t.round != nil {
+			t.Now = t.round.Now()
+		}
+		return true
+	case <-t.over():
+		return false
+	}
+}
+
+// reach waits until the time has come. It returns false if the load ends before.
+func (t *Turn) reach(at time.Duration) bool {
+	if at <= t.Now {
+		return true
+	}
+	timer := time.NewTimer(at - t.Now)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		t.Now = at
+		return true
+	case <-t.over():
+		return false
+	}
+}
+
+// over is closed when the load ends.
+func (t *Turn) over() <-chan struct{} {
+	if t.round == nil {
+		return nil
+	}
+	return t.round.Done()
+}
+
+// afterwards has f called with the operation when it is over, or with nil if it is not
+// carried out after all. Without a trial there is nothing that would call it.
+func (t *Turn) afterwards(f func(*history.Operation)) {
+	if t.round != nil {
+		t.round.AfterOperation(f)
 	}
 }

@@ -2,15 +2,113 @@ package harness
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/runfiles"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/capability"
+	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
 	"github.com/rashomon-io/rashomon/internal/trial/settle"
 )
+
+// A replaySource is what a trial knows about the run that it replays.
+type replaySource struct {
+	dir       string
+	anomaly   string       // that the run has shown, if Rerun repeats it
+	restarts  bool         // whether the replayed events include a history.Restart
+	powerLoss cluster.Harm // the mode of that event
+}
+
+// A Replayer is a Nemesis that can play again what was recorded of one of its kind.
+type Replayer interface {
+	Nemesis
+	Replay(events []history.Event) (Nemesis, error)
+}
+
+// Replay returns the trial that a run directory holds, of the same Target, Workload and
+// World. Where possible, that is the exact repetition of [Trial.Rerun]. Otherwise
+// clients issue the same operations at the same times (see Again), and the same
+// faults are played. If there are any, the Nemesis must be a Replayer, such as
+// nemesis.Schedule{}, which knows the built-in faults.
+//
+// If path is a file of events, such as a run's nemesis.jsonl, the trial keeps its settings, and its workload
+// generates the operations, as with the --replay flag. Only a shrunk run brings its operations along.
+func (t Trial) Replay(path string) (Trial, error) {
+	if info, err := os.Stat(path); err == nil && !info.IsDir() {
+		return t.replayEvents(path, false)
+	}
+	return t.replayRun(path, true)
+}
+
+// replayRun repeats a run exactly, or else replays its events with its settings.
+func (t Trial) replayRun(dir string, reissue bool) (Trial, error) {
+	if rerun, ok := t.Rerun(dir); ok {
+		return rerun, nil
+	}
+	return t.replayFaults(dir, reissue)
+}
+
+// replayFaults replays the events of a run with its settings.
+func (t Trial) replayFaults(dir string, reissue bool) (Trial, error) {
+	plan, err := filepath.Abs(runfiles.PlanOf(dir))
+	if err != nil {
+		return t, fmt.Errorf("replay: %w", err)
+	}
+	manifest, err := history.ReadManifest(plan)
+	if err != nil {
+		return t, fmt.Errorf("replay: %w", err)
+	}
+	t.adoptSettings(manifest)
+	return t.replayEvents(filepath.Join(plan, history.NemesisFile), reissue)
+}
+
+// replayEvents makes the trial inject the faults in a file. It issues the operations that are recorded beside
+// the file if reissue is set or the run was shrunk. Otherwise it is better to generate them again: recorded
+// operations cannot react to the replies, so their final reads may be incomplete.
+func (t Trial) replayEvents(path string, reissue bool) (Trial, error) {
+	events, err := runfiles.EventsIn(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a run that was written by hand may have none
+		return t, fmt.Errorf("replay: %w", err)
+	}
+	if filepath.Base(path) == history.NemesisFile {
+		t.replay.dir = fixcheck.RunDir(path)
+	}
+	if replayer, ok := t.Nemesis.(Replayer); ok {
+		if t.Nemesis, err = replayer.Replay(events); err != nil {
+			return t, err
+		}
+	} else if slices.ContainsFunc(events, func(e history.Event) bool { return e.Type == history.Inject }) {
+		return t, fmt.Errorf("replay: %s contains faults, but the trial's Nemesis cannot replay them; use nemesis.Schedule{}, or nemesis.With for custom faults", filepath.Dir(path))
+	}
+	restart := xslices.Find(events, func(e history.Event) bool { return e.Type == history.Restart })
+	t.replay.restarts = restart.Type != ""
+	t.replay.powerLoss = cluster.Harm(restart.Mode)
+	if len(events) > 0 {
+		caller.Of(&t).ReplayOf = path
+	}
+	manifest, _ := history.ReadManifest(filepath.Dir(path)) // a list of faults has none
+	if !reissue && !manifest.Replayed {
+		return t, nil
+	}
+	run, err := history.ReadRun(filepath.Dir(path))
+	if err != nil {
+		return t, fmt.Errorf("replay: %w", err)
+	}
+	if manifest.Replayed || len(run.History.Operations) > 0 { // the plan of a replay of faults has none
+		t.Workload, t.Rate, t.Operations = Again(t.Workload, run), -1, 0
+	}
+	return t, nil
+}
 
 // Again returns the workload whose clients do what they did in the run, and nothing else:
 // each worker issues the same operations, at the same times since the load began or, for
@@ -90,20 +188,6 @@ func (g *onTime) Next(turn *Turn) (history.Operation, bool) {
 	g.operations = g.operations[1:]
 	turn.At = o.Invoke + g.late
 	return history.Operation{Kind: o.Kind, Key: o.Key, Input: o.Input}, true
-}
-
-// A replaySource is what a trial knows about the run that it replays.
-type replaySource struct {
-	dir       string
-	anomaly   string       // that the run has shown, if Rerun repeats it
-	restarts  bool         // whether the replayed events include a history.Restart
-	powerLoss cluster.Harm // the mode of that event
-}
-
-// A Replayer is a Nemesis that can play again what was recorded of one of its kind.
-type Replayer interface {
-	Nemesis
-	Replay(events []history.Event) (Nemesis, error)
 }
 
 // ReplayVariable is the environment variable that makes package rashomontest replay a run directory.

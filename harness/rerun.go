@@ -1,16 +1,21 @@
 package harness
 
 import (
+	"cmp"
 	"encoding/json"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/runfiles"
+	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/exact"
 	"github.com/rashomon-io/rashomon/internal/trial/fixcheck"
+	"github.com/rashomon-io/rashomon/internal/worlds"
 )
 
 // A Scheduler is a Nemesis whose faults follow from its name, its interval and the trial's seed.
@@ -20,6 +25,42 @@ type Scheduler interface {
 	FaultInterval() time.Duration
 	// Reschedule returns the nemesis of the same kind with the given name and interval.
 	Reschedule(name string, interval time.Duration) (Nemesis, error)
+}
+
+// Rerun returns the trial that repeats the run in dir from its seed, with t's Target, Workload and
+// World. If those are unchanged, the history is the same byte for byte.
+//
+// It returns false unless the run and this process are deterministic simulations with the same
+// versions of Go and Rashomon, the run's nemesis.jsonl has not been edited, and t.Nemesis is the run's
+// own or a [Scheduler] that knows its faults. [Trial.Replay] works in every case.
+func (t Trial) Rerun(dir string) (Trial, bool) {
+	was, repeats := exact.Manifest(dir)
+	request := was.Request
+	if !repeats || request.Build != exact.Build() || !t.deterministic() {
+		return t, false
+	}
+	rerun := t
+	if fixed, ok := t.Workload.(again); ok {
+		rerun.Workload = fixed.Workload
+	}
+	scheduler, isScheduler := t.Nemesis.(Scheduler)
+	switch {
+	case request.NoNemesis:
+		rerun.Nemesis = nil
+	case isScheduler:
+		var err error
+		if rerun.Nemesis, err = scheduler.Reschedule(was.Nemesis, request.Interval); err != nil {
+			return t, false
+		}
+	case t.Nemesis == nil || t.Nemesis.Name() != was.Nemesis:
+		return t, false
+	}
+	rerun.adoptSettings(was)
+	rerun.Parameters = rerun.WithRequest(*request)
+	caller.Of(&rerun).ReplayOf = ""
+	rerun.replay.dir = dir
+	rerun.replay.anomaly = exact.Anomaly(dir)
+	return rerun, true
 }
 
 // request returns what Rerun needs beyond the manifest, or nil if the seed does not determine the
@@ -81,4 +122,29 @@ func (t *trialPlan) writeReplayed(manifest history.Manifest) error {
 		return err
 	}
 	return os.WriteFile(filepath.Join(dir, history.NemesisFile), events, 0o666)
+}
+
+// adoptSettings gives the trial the settings of a recorded run. Its own timeouts and checker options take precedence.
+func (t *Trial) adoptSettings(was history.Manifest) {
+	own := t.Timeouts
+	t.Parameters = ParametersOf(was)
+	t.Timeouts = own.or(t.Timeouts)
+	t.Seed = was.Seed
+	t.Options.Engine = cmp.Or(t.Options.Engine, checker.Engine(was.Engine))
+	t.Settings = t.declared(was.Settings)
+}
+
+// declared returns the settings that the target has. It may be another one than was recorded.
+func (t *Trial) declared(settings map[string]string) map[string]string {
+	settings = maps.Clone(settings)
+	maps.DeleteFunc(settings, func(name, _ string) bool {
+		return !slices.ContainsFunc(t.Target.Settings, func(s Setting) bool { return s.Name == name })
+	})
+	return settings
+}
+
+// deterministic reports whether the trial's seed determines its history.
+func (t *Trial) deterministic() bool {
+	world, ok := cmp.Or(t.World, t.Target.World).(worlds.Deterministic)
+	return ok && world.Repeats()
 }

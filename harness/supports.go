@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,28 @@ import (
 	"github.com/rashomon-io/rashomon/internal/node/portlinks"
 	"github.com/rashomon-io/rashomon/internal/worlds"
 )
+
+// Supports returns nil if the trial can inject faults of this kind, and otherwise the reason. That depends on the
+// world and, for faults such as membership changes, on the target.
+func (t Trial) Supports(ctx context.Context, fault cluster.Fault) error {
+	t.World = cmp.Or(t.World, t.Target.World)
+	port, ofPort := portlinks.PortOf(fault)
+	switch {
+	case t.World == nil:
+		return errors.New("the trial has no world")
+	case ofPort:
+		return t.canLimitTo(port)
+	case fault == cluster.MembersFault:
+		return t.changeable()
+	case fault == cluster.AddressFault:
+		return t.canChangeAddresses(ctx)
+	case slices.Contains(maintenanceFaults, fault):
+		return t.canMaintain(fault)
+	case fault == cluster.VersionFault && t.Target.Upgrade == nil:
+		return fmt.Errorf("target %s has no version to upgrade to; set one, as in etcd:version=3.5.21,upgrade=3.6.5", t.Target)
+	}
+	return t.World.Supports(ctx, fault)
+}
 
 // spares returns the nodes that may join: enough to replace every member that may leave, and to add two more.
 func (t *trialPlan) spares() []cluster.Node {
@@ -74,6 +97,21 @@ func (t *Trial) canLimitTo(port string) error {
 	}
 	if names := append([]string{portlinks.Main}, t.Target.Ports...); !slices.Contains(names, port) {
 		return fmt.Errorf("%s has no port %q (it has: %s)", t.Target.Name, port, strings.Join(names, ", "))
+	}
+	return nil
+}
+
+// changeable returns why no node can join or leave, or nil.
+func (t *Trial) changeable() error {
+	switch _, attached := t.World.(worlds.Standing); {
+	case attached:
+		return errors.New("membership changes are not supported on an attached cluster")
+	case t.Target.Join == nil || t.Target.Leave == nil || t.Target.Members == nil:
+		return fmt.Errorf("membership changes are not supported: target %s does not define Join, Leave and Members", t.Target.Name)
+	case t.Target.MembersIn != "" && !slices.Contains(strings.Split(t.Target.MembersIn, ","), t.World.Name()):
+		return fmt.Errorf("membership changes are not supported here: target %s supports them only in the %s world", t.Target.Name, strings.ReplaceAll(t.Target.MembersIn, ",", " or "))
+	case len(t.Target.Roles) > 0 && t.Target.MembersRole == "":
+		return fmt.Errorf("membership changes are not supported: the nodes of %s have roles; name the one that changes in members.role, or MembersRole in Go", t.Target.Name)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/limits"
+	"github.com/rashomon-io/rashomon/harness/internal/phases"
 	"github.com/rashomon-io/rashomon/internal/trial/caller"
 	"github.com/rashomon-io/rashomon/internal/trial/pacing"
 )
@@ -110,4 +111,20 @@ const (
 // affordsFaults reports whether the test has time for a faults phase of that length.
 func (t *trialPlan) affordsFaults(length time.Duration) bool {
 	return t.limits().Affords(startReserve + t.Quiet + length + healReserve + t.Recovery)
+}
+
+// Longest returns an upper bound on the time that the trial spends on its phases and on waiting
+// for the system. It does not include installing the target or checking the history.
+func (t Trial) Longest() time.Duration {
+	partial := newResolver(t)
+	_ = partial.applyDefaults() // Run reports invalid settings.
+	partial.adaptFaults()
+	return phases.Lengths{
+		Quiet: partial.Quiet, Faults: partial.Duration, Recovery: cmp.Or(partial.Recovery, defaultRecovery), Waits: partial.Waits,
+		Limits:        partial.limits(),
+		HasDrivers:    t.Target.Drivers != nil,
+		ReadsReplicas: partial.automatic.duration,
+		Restarts:      partial.restartsAtEnd(),
+		Probed:        t.Target.Probe.Read != nil || t.Target.ReplicatedLog.Read != nil,
+	}.Longest()
 }

@@ -10,77 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/harness/internal/clientload"
-	"github.com/rashomon-io/rashomon/internal/analysis/policy"
-	"github.com/rashomon-io/rashomon/internal/guarantee"
 )
-
-// A Streamer is a Workload whose violations can be found during the trial, as
-// Trial.FailFast needs it.
-type Streamer interface {
-	Workload
-	// Stream returns a fresh stream for the operations of one trial.
-	Stream() *checker.Stream
-}
-
-// removes reports whether the worker may remove elements, which it must have read before.
-func (w Worker) removes() bool {
-	return w.Deletes > 0 || w.CanDelete && policy.Of(*w.Claim).Needs(guarantee.Removes)
-}
-
-// await waits until the channel is closed, or something comes out of it. It returns
-// false if the load ends before.
-func (t *Turn) await(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		if t.round != nil {
-			t.Now = t.round.Now()
-		}
-		return true
-	case <-t.over():
-		return false
-	}
-}
-
-// reach waits until the time has come. It returns false if the load ends before.
-func (t *Turn) reach(at time.Duration) bool {
-	if at <= t.Now {
-		return true
-	}
-	timer := time.NewTimer(at - t.Now)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		t.Now = at
-		return true
-	case <-t.over():
-		return false
-	}
-}
-
-// over is closed when the load ends.
-func (t *Turn) over() <-chan struct{} {
-	if t.round == nil {
-		return nil
-	}
-	return t.round.Done()
-}
-
-// afterwards has f called with the operation when it is over, or with nil if it is not
-// carried out after all. Without a trial there is nothing that would call it.
-func (t *Turn) afterwards(f func(*history.Operation)) {
-	if t.round != nil {
-		t.round.AfterOperation(f)
-	}
-}
-
-// A Sampler is a Workload that can be tried before any trial, as the command "check-target" does.
-type Sampler interface {
-	Workload
-	// Samples returns operations that do each thing of the workload once, in an order in which all
-	// succeed. They come in turns, from 1 on, each of which has values of its own. Once those of a
-	// turn have run, it is called again, and may append operations that depend on their results.
-	Samples(turn int) []history.Operation
-}
 
 // A Workload is what clients do, and what must then hold.
 type Workload interface {
@@ -98,6 +28,23 @@ type Workload interface {
 	Bind(Client) (Invoke, error)
 	// Check judges a run. It is a pure function of its arguments.
 	Check(context.Context, *history.Run, checker.Options) checker.Result
+}
+
+// A Streamer is a Workload whose violations can be found during the trial, as
+// Trial.FailFast needs it.
+type Streamer interface {
+	Workload
+	// Stream returns a fresh stream for the operations of one trial.
+	Stream() *checker.Stream
+}
+
+// A Sampler is a Workload that can be tried before any trial, as the command "check-target" does.
+type Sampler interface {
+	Workload
+	// Samples returns operations that do each thing of the workload once, in an order in which all
+	// succeed. They come in turns, from 1 on, each of which has values of its own. Once those of a
+	// turn have run, it is called again, and may append operations that depend on their results.
+	Samples(turn int) []history.Operation
 }
 
 // OwnKinds is implemented by a Workload whose operations are of kinds of its own, so

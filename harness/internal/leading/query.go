@@ -57,7 +57,7 @@ type Query struct {
 	fetched *prefetched // nil once it has been used
 }
 
-// prefetched is the result of a query that was made for the next call of leader.
+// prefetched is the result of a query that was made for the next call of Leader.
 type prefetched struct {
 	leader cluster.Node
 	err    error

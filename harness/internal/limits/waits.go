@@ -21,7 +21,7 @@ type Measurements struct {
 	Expensive bool // whether the rate was lowered because the nodes are expensive to simulate
 	Focused   bool // whether the load is concentrated around the faults
 
-	// The Faults phase sets these.
+	// The faults phase sets these.
 	Faults       time.Duration // its length, without the waits of a paced schedule
 	LoadEnded    bool          // whether the workload or Operations ended it
 	ReadingTime  time.Duration // that it had for reading the replicas; zero unless its ordinary schedule gave cues

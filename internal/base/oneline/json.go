@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 )
 
+// AppendJSON appends a text as a JSON string.
 func AppendJSON(to []byte, text string) []byte {
 	to = append(to, '"')
 	for i := range len(text) {
