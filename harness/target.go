@@ -145,10 +145,10 @@ type Target struct {
 	// (see package assert). The coverage section lists those that never happened.
 	Sometimes map[string]*regexp.Regexp
 
-	declaredTraits
+	declaredTraits //nolint:unused // caller.TraitsOf calls its method.
 }
 
-type declaredTraits = caller.TraitsHolder
+type declaredTraits = caller.TraitsHolder //nolint:unused // See the field.
 
 // String is the target's name and options: "raft reads=local".
 func (t Target) String() string {

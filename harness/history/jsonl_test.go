@@ -202,7 +202,7 @@ func TestWriteHistoryRefuses(t *testing.T) {
 		{"negative", "negative time", []Operation{{Kind: Read, Invoke: -1, Complete: 1}}},
 		{"overlapping", "while its \"read\" is pending", []Operation{{Kind: Read, Invoke: 1, Complete: 3, Outcome: OK}, {Kind: Read, Invoke: 2, Complete: 4}}},
 		{"after info", "continues after an info outcome", []Operation{{Kind: Read, Invoke: 1, Complete: 3}, {Kind: Read, Invoke: 4, Complete: 5}}},
-		{"outcome", "unknown outcome(3)", []Operation{{Kind: Read, Invoke: 1, Complete: 3, Outcome: 3}}},
+		{"outcome", `unknown type "outcome(3)"`, []Operation{{Kind: Read, Invoke: 1, Complete: 3, Outcome: 3}}},
 		{"kind", `missing field "op"`, []Operation{{Invoke: 1, Complete: 3}}},
 		{"key", "is not UTF-8", []Operation{{Kind: Read, Key: "a\xc3", Invoke: 1, Complete: 3}}},
 	} {
