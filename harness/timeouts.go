@@ -82,7 +82,7 @@ func (t *resolver) askNemesis() { t.faults = abilitiesOf(t.Nemesis, t.Nodes) }
 func (t *trialPlan) limits() limits.Limits {
 	return limits.Limits{
 		Requested: history.Timeouts(t.Timeouts),
-		Claim:     t.policy,
+		Policy:    t.policy,
 		Virtual:   t.isVirtual(),
 		Cutoff:    t.args.Cutoff,
 		Start:     cmp.Or(t.Timeouts.Start, limits.DefaultStart(t.Target.Services)),

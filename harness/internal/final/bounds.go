@@ -22,7 +22,7 @@ func (f Reads) OutlastBounds(ctx context.Context, firstUpdates time.Duration, re
 
 // AwaitRepeats gives the system time to repeat its work, if the claim forbids that.
 func (f Reads) AwaitRepeats(ctx context.Context) {
-	if f.Limits.Claim.Needs(guarantee.NoRepeats) {
+	if f.Limits.Policy.Needs(guarantee.NoRepeats) {
 		f.idle(ctx, f.Limits.Repeats())
 	}
 }

@@ -15,7 +15,7 @@ func (f Reads) readBackAfter(
 ) settle.Result {
 	decided := sync.OnceValue(func() bool { return f.Decides(ctx, settling, final) })
 	settled := settling.Detail == ""
-	if !settled && settling.Reason == "" && f.Limits.Claim.LimitsLoss() { // All nodes may then rightly lack some updates.
+	if !settled && settling.Reason == "" && f.Limits.Policy.LimitsLoss() { // All nodes may then rightly lack some updates.
 		settled = f.Load.Settling.Agreed() && !decided()
 	}
 	round := readBack(ctx, settled && !timedOut, first.Repeatable && !first.Drains)

@@ -18,8 +18,8 @@ const repairReads = 20
 // DetectReadRepair reads the unread keys one by one, outside the history. If that seems to repair one, it gives the
 // system time to repair the others by itself, and records an event if reading repairs one of those too.
 func (f Reads) DetectReadRepair(ctx context.Context, keys []string) {
-	hasBound := f.Limits.Claim.Bound(guarantee.CalmForBound) > 0 // the first final reads must test that bound
-	if hasBound || f.Limits.Claim.Allows(anomaly.Diverged) {
+	hasBound := f.Limits.Policy.Bound(guarantee.CalmForBound) > 0 // the first final reads must test that bound
+	if hasBound || f.Limits.Policy.Allows(anomaly.Diverged) {
 		return
 	}
 	wait := f.Limits.Unread()

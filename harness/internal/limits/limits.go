@@ -40,7 +40,7 @@ const (
 // Limits are the limits of one trial.
 type Limits struct {
 	Requested history.Timeouts // A zero field asks for the default.
-	Claim     policy.Policy
+	Policy    policy.Policy
 	Virtual   bool // whether the world has virtual time
 	// Cutoff is when the trial will be interrupted, or zero. It shortens nothing that a verdict needs.
 	Cutoff time.Time
@@ -82,7 +82,7 @@ func (l Limits) Cache() time.Duration {
 // nodes cost some real time even in simulation, so it is long only if a late update would break the claim.
 func (l Limits) CatchUp(disagree bool) time.Duration {
 	switch {
-	case l.Claim.Needs(guarantee.LateEffects):
+	case l.Policy.Needs(guarantee.LateEffects):
 		return l.retry(max(l.Cache(), ReplicaRetry), maxRetry)
 	case l.Virtual && disagree && l.NeedsAgreement():
 		return cmp.Or(l.Requested.Settle, virtualSyncTimeout)
@@ -106,7 +106,7 @@ func (l Limits) Repeats() time.Duration { return l.retry(l.Cache(), guarantee.Lo
 // retry returns the claim's bound on work with an allowance for wrong clocks. It uses the usual wait if there is no bound, or
 // if that exceeds the limit for real time.
 func (l Limits) retry(usual, realLimit time.Duration) time.Duration {
-	bound := l.Claim.Bound(guarantee.LateEffects)
+	bound := l.Policy.Bound(guarantee.LateEffects)
 	if bound == 0 || bound > maxRetryVirtual || !l.Virtual && bound > realLimit {
 		bound = usual
 	}
@@ -115,7 +115,7 @@ func (l Limits) retry(usual, realLimit time.Duration) time.Duration {
 
 // Outlasted returns the claim's longest bound with the given need, or 0 if the trial does not wait for it.
 func (l Limits) Outlasted(need guarantee.Needs) time.Duration {
-	bound := l.Claim.Bound(need)
+	bound := l.Policy.Bound(need)
 	if bound > guarantee.LongestOutlasted(l.Virtual) || l.Requested.Settle != 0 {
 		return 0
 	}
@@ -124,14 +124,14 @@ func (l Limits) Outlasted(need guarantee.Needs) time.Duration {
 
 // NeedsAgreement reports whether the claim allows a replica to lag, but not to stay behind.
 func (l Limits) NeedsAgreement() bool {
-	agreesByDefault := l.Claim.MayBeLate() && !l.Claim.Allows(anomaly.Diverged)
-	return l.Claim.Needs(guarantee.Agreement) || l.needsLateUpdates() || agreesByDefault
+	agreesByDefault := l.Policy.MayBeLate() && !l.Policy.Allows(anomaly.Diverged)
+	return l.Policy.Needs(guarantee.Agreement) || l.needsLateUpdates() || agreesByDefault
 }
 
 // needsLateUpdates reports whether the claim allows updates to be late, but not to be lost.
 func (l Limits) needsLateUpdates() bool {
-	return slices.ContainsFunc([]anomaly.Name{anomaly.StaleRead, anomaly.OutOfOrder, anomaly.WrongCount}, l.Claim.Allows) && !l.AllowsLoss()
+	return slices.ContainsFunc([]anomaly.Name{anomaly.StaleRead, anomaly.OutOfOrder, anomaly.WrongCount}, l.Policy.Allows) && !l.AllowsLoss()
 }
 
 // AllowsLoss reports whether the claim allows lost commits. One with an isolation level is taken to be about transactions.
-func (l Limits) AllowsLoss() bool { return l.Claim.AllowsLoss(len(l.Claim.Levels()) > 0) }
+func (l Limits) AllowsLoss() bool { return l.Policy.AllowsLoss(len(l.Policy.Levels()) > 0) }

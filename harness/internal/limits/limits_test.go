@@ -20,11 +20,11 @@ func TestCatchUp(t *testing.T) {
 		disagree bool
 		want     time.Duration
 	}{
-		"real time":         {Limits{Claim: lagging}, true, 10 * time.Second},
+		"real time":         {Limits{Policy: lagging}, true, 10 * time.Second},
 		"linearizable":      {Limits{Virtual: true}, true, 10 * time.Second},
-		"replicas disagree": {Limits{Virtual: true, Claim: lagging}, true, 5 * time.Minute},
-		"all lack updates":  {Limits{Virtual: true, Claim: lagging}, false, 90 * time.Second},
-		"requested":         {Limits{Virtual: true, Claim: lagging, Requested: history.Timeouts{Settle: time.Second}}, true, time.Second},
+		"replicas disagree": {Limits{Virtual: true, Policy: lagging}, true, 5 * time.Minute},
+		"all lack updates":  {Limits{Virtual: true, Policy: lagging}, false, 90 * time.Second},
+		"requested":         {Limits{Virtual: true, Policy: lagging, Requested: history.Timeouts{Settle: time.Second}}, true, time.Second},
 	} {
 		if got := c.limits.CatchUp(c.disagree); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
@@ -37,10 +37,10 @@ func TestOutlasted(t *testing.T) {
 		limits Limits
 		want   time.Duration
 	}{
-		"short":           {Limits{Claim: claiming("converges within 5s")}, 5 * time.Second},
-		"long":            {Limits{Claim: claiming("converges within 2m")}, 0},
-		"long, simulated": {Limits{Claim: claiming("converges within 2m"), Virtual: true}, 2 * time.Minute},
-		"fixed timing":    {Limits{Claim: claiming("converges within 5s"), Requested: history.Timeouts{Settle: time.Second}}, 0},
+		"short":           {Limits{Policy: claiming("converges within 5s")}, 5 * time.Second},
+		"long":            {Limits{Policy: claiming("converges within 2m")}, 0},
+		"long, simulated": {Limits{Policy: claiming("converges within 2m"), Virtual: true}, 2 * time.Minute},
+		"fixed timing":    {Limits{Policy: claiming("converges within 5s"), Requested: history.Timeouts{Settle: time.Second}}, 0},
 	} {
 		if got := c.limits.Outlasted(guarantee.CalmForBound); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)

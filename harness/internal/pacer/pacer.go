@@ -60,10 +60,10 @@ func (p *Pacer) Start(began time.Duration, leaders *leading.Query, s Source) {
 		extends, allowance = false, 0
 	}
 	var bound, overlap time.Duration
-	if p.Limits.Claim.Needs(guarantee.Leaders) {
+	if p.Limits.Policy.Needs(guarantee.Leaders) {
 		overlap = p.Limits.Outlasted(guarantee.Leaders) + overlapMargin
 	}
-	if p.Limits.Claim.Available() == "" { // Otherwise, outages count during faults too.
+	if p.Limits.Policy.Available() == "" { // Otherwise, outages count during faults too.
 		bound = p.Limits.Outlasted(guarantee.LongFault)
 	}
 	var patience func() time.Duration // nil if the user has limited the waits
@@ -96,15 +96,15 @@ func (p *Pacer) Start(began time.Duration, leaders *leading.Query, s Source) {
 
 // mustSurvive reports whether a fault leaves the nodes that the system needs.
 func (p *Pacer) mustSurvive(fault history.Event) bool {
-	return calm.LeavesMajority(p.Topology, p.Load.Members.Nodes(), fault, p.Limits.Claim.Tolerated(!p.NoFailover))
+	return calm.LeavesMajority(p.Topology, p.Load.Members.Nodes(), fault, p.Limits.Policy.Tolerated(!p.NoFailover))
 }
 
 // longAbsence returns how long an absence must last to test the claimed bound on outages, or 0 if none has to.
 // Under a claim of availability, the schedule opens with such absences instead.
 func (p *Pacer) longAbsence() time.Duration {
 	const longestBound = time.Minute
-	bound := p.Limits.Claim.Bound(guarantee.LongFault)
-	if bound == 0 || bound > longestBound || p.Limits.Claim.Available() != "" {
+	bound := p.Limits.Policy.Bound(guarantee.LongFault)
+	if bound == 0 || bound > longestBound || p.Limits.Policy.Available() != "" {
 		return 0
 	}
 	length := bound + max(bound/10, time.Second)

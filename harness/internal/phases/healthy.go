@@ -52,7 +52,7 @@ type Healthy struct {
 
 // run does nothing unless the claim needs the phase, and the workload has fresh keys. The load must have stopped.
 func (h Healthy) run(ctx context.Context) {
-	if !h.Waits.Planned.Claim.Needs(guarantee.HealthyPhase) || len(h.Faults) == 0 && h.Load.Situation.LastHealed() == 0 {
+	if !h.Waits.Planned.Policy.Needs(guarantee.HealthyPhase) || len(h.Faults) == 0 && h.Load.Situation.LastHealed() == 0 {
 		return
 	}
 	if h.Replayed != nil {

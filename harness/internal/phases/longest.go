@@ -82,7 +82,7 @@ func (l Lengths) longestForClaim() (longest time.Duration) {
 	if lease := waits.Outlasted(guarantee.LongHolds); lease > 0 {
 		longest += 2*service.ExpiryLimit(lease) + abandonWithin + 2*maxClockDelay // TCP may take as long.
 	}
-	if l.Limits.Claim.Needs(guarantee.LateEffects | guarantee.Leaders) {
+	if l.Limits.Policy.Needs(guarantee.LateEffects | guarantee.Leaders) {
 		longest += 3 * (waits.CatchUp(true) + waits.Outlasted(guarantee.Leaders))
 		longest += 2 * cmp.Or(l.Limits.Requested.Recovery, limits.DefaultRecovery)
 	}

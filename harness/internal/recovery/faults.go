@@ -83,7 +83,7 @@ func (w *Waiter) keepsFaltering(node cluster.Node, began service.Span) bool {
 // lowers the rate while requests time out without a fault, which ends an outage that overload has caused.
 func (w *Waiter) Watch(ctx context.Context) {
 	pause := startingProbe
-	bound := w.Limits.Claim.Bound(guarantee.LongFault)
+	bound := w.Limits.Policy.Bound(guarantee.LongFault)
 	if bound > 0 {
 		const probesPerBound = 10
 		pause = min(pause, max(bound/probesPerBound, listening.Probe))

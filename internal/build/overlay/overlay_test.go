@@ -87,7 +87,7 @@ func runSimTests(t *testing.T, nightly bool, example string) {
 		t.Fatal(err)
 	}
 	var marked []string
-	for _, dir := range []string{"..", "../../../harness/cluster/sim/internal/simtest"} {
+	for _, dir := range []string{"../../../harness/cluster/sim", "../../../harness/cluster/sim/internal/simtest"} {
 		slow := testsThatReach(t, dir, "Nightly")
 		otherTier := func(name string) bool { return slices.Contains(slow, name) != nightly }
 		marked = append(marked, slices.DeleteFunc(testsThatReach(t, dir, "NeedsPatchedRuntime"), otherTier)...)
