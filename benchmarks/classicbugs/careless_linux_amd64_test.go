@@ -12,11 +12,16 @@ import (
 
 // huntCareless runs the shortest hunt that is followed by the trials for leaks and data races.
 func huntCareless(t *testing.T, mistake string, flags ...string) (output, verdict string) {
-	file, err := filepath.Abs("testdata/careless/careless.yaml")
+	return huntBriefly(t, "careless.yaml:mistake="+mistake, flags...)
+}
+
+// huntBriefly is huntCareless for any target in testdata/careless.
+func huntBriefly(t *testing.T, target string, flags ...string) (output, verdict string) {
+	target, err := filepath.Abs("testdata/careless/" + target)
 	if err != nil {
 		t.Fatal(err)
 	}
-	args := []string{"hunt", file + ":mistake=" + mistake, "--seed=1", "--seeds=20", "--nodes=3", "--duration=2s", "--rate=20", "--nemesis=partition,pause"}
+	args := []string{"hunt", target, "--seed=1", "--seeds=20", "--nodes=3", "--duration=2s", "--rate=20", "--nemesis=partition,pause"}
 	return execute(t, buildCommand(t), t.TempDir(), append(args, flags...)...)
 }
 
@@ -30,7 +35,11 @@ func TestLeaks(t *testing.T) {
 			t.Errorf("%s:\n%s", mistake, output)
 		}
 	}
-	if output, verdict := huntCareless(t, "goroutine", "--world=sim", "--allow=leak"); !strings.HasPrefix(verdict, "PASS") {
+}
+
+func TestAClaimMayAllowLeaks(t *testing.T) {
+	testtier.Nightly(t, "hunts, and then simulates six minutes")
+	if output, verdict := huntBriefly(t, "allowed.yaml", "--world=sim"); !strings.HasPrefix(verdict, "PASS") {
 		t.Error(output)
 	}
 }
