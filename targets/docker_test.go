@@ -40,8 +40,7 @@ func TestInContainers(t *testing.T) {
 				testtier.Nightly(t, "is a second trial of these faults in containers")
 			}
 			t.Parallel()
-			_, result := tryIn(t, world, target, faults, workloads.Register{})
-			nodetest.WantAsClaimed(t, result)
+			nodetest.WantAsClaimed(t, trySound(t, world, target, faults, workloads.Register{}))
 		})
 	}
 }

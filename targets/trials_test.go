@@ -64,6 +64,24 @@ func tryIn(t testing.TB, world cluster.World, target, faults string, workload ha
 	return nodetest.Run(t, newTrial(t, nemesis.DefaultInterval, world, target, faults, workload))
 }
 
+// trySound is tryIn for a target on hashicorp/raft that is to pass. In real time, a busy machine can set off two of the
+// library's bugs, so the trial avoids them: the race of its fast path for heartbeats, and the livelock after a
+// snapshot that TestLibraryRepeatsSnapshot shows. In virtual time, the seed decides.
+func trySound(t testing.TB, world cluster.World, target, faults string, workload harness.Workload) checker.Result {
+	t.Helper()
+	var settings map[string]string
+	if world != virtual {
+		settings = map[string]string{"trailing_logs": "10240"} // so that followers catch up from the log
+		if target == "raft" {
+			target = safeRaft
+		}
+	}
+	trial := newTrial(t, nemesis.DefaultInterval, world, target, faults, workload)
+	trial.Settings = settings
+	_, result := nodetest.Run(t, trial)
+	return result
+}
+
 // What differs from another trial by its workload or a bug alone is tried in virtual time, where
 // it takes a second.
 var processes, virtual = process.World(), sim.World()
@@ -194,8 +212,7 @@ func TestNoFalseAlarm(t *testing.T) {
 				}
 				testtier.RealTime(t, "injects faults in real time")
 			}
-			_, result := tryIn(t, c.world, c.target, c.faults, c.workload)
-			nodetest.WantAsClaimed(t, result)
+			nodetest.WantAsClaimed(t, trySound(t, c.world, c.target, c.faults, c.workload))
 		})
 	}
 }
