@@ -27,7 +27,7 @@
 // the lesser comes first. Let f(X) be when the acquire of hold X returned, and
 // s(X) when its end was called. X can come before Y iff X can be over when Y
 // begins: iff s(X) ≤ f(Y). So every hold may be taken to be as short as it can,
-// the closed interval from f to s, a forward zone of Gibbons & Korach's (internal/zones).
+// the closed interval from f to s, a forward zone of Gibbons & Korach's (package zones).
 // Two holds contradict each other iff neither can come before the other, or if
 // the one that can has the greater token, or if the tokens are the same. If no
 // two do, then order them by zone, and by token where zones touch in one moment:

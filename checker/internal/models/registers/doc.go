@@ -1,6 +1,6 @@
 // Package registers decides histories of registers: read, write and compare-and-set.
 //
-// Zones decides them by intervals (internal/zones holds the theory, after Gibbons &
+// Zones decides them by intervals (package zones holds the theory, after Gibbons &
 // Korach), with two exceptions: repeated values, and a compare-and-set that failed
 // without telling what it saw, for which it finds neither a place nor a proof that there
 // is none. These are searched (internal/search, after Lowe), and all keys take turns, so
