@@ -52,7 +52,7 @@ func TestSidecarBuildsWithTheUsersVersions(t *testing.T) {
 }
 
 // buildSidecarOffline has a user's module build the sidecar without a proxy, after the setup has changed that module.
-// The sidecar's build information must contain the wanted texts.
+// The sidecar's build information must contain the wanted texts. The module's path lets it import internal packages.
 func buildSidecarOffline(t *testing.T, setup string, want ...string) {
 	if runtime.GOOS != "linux" {
 		t.Skip("XDG_CACHE_HOME moves the cache only on Linux")
@@ -63,7 +63,7 @@ func buildSidecarOffline(t *testing.T, setup string, want ...string) {
 	must(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte(vendoredUser), 0o666))
 	shell := exec.CommandContext(t.Context(), "sh", "-ec", `
 		cp "$ROOT/go.mod" "$ROOT/go.sum" . && chmod u+w go.mod go.sum
-		go mod edit -module example.com/user -require "$MODULE@v0.0.0" -replace "$MODULE=$ROOT"
+		go mod edit -module "$MODULE/user" -require "$MODULE@v0.0.0" -replace "$MODULE=$ROOT"
 		`+setup+`
 		go build -o user .
 		GOCACHE=$(go env GOCACHE) XDG_CACHE_HOME=$PWD/cache GOPROXY=off ./user
