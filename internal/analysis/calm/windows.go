@@ -53,16 +53,26 @@ func Needed(run *history.Run, claim history.Availability) []Window {
 	}
 	layout := topology.Of(run.Manifest)
 	needsAll := claim == "" || len(layout.Roles) > 0 && len(layout.Serving) == 0 // Earlier releases did not record the groups.
-	memberships := [][]string{run.Members(0)}
-	for _, e := range run.Events {
-		if e.Type == history.Members {
-			memberships = append(memberships, e.Nodes)
+	changes := xslices.Filter(run.Events, func(e history.Event) bool { return e.Type == history.Members })
+	founders := run.Members(0)
+	return windows(all, func(absent []string, span service.Span) bool {
+		lacksQuorum := func(members []string) bool { return !layout.HasQuorum(members, absent) }
+		return len(absent) == 0 || !needsAll && !slices.ContainsFunc(membershipsIn(span, founders, changes), lacksQuorum)
+	})
+}
+
+// membershipsIn returns each list of members that was in effect at some time of a span.
+func membershipsIn(span service.Span, founders []string, changes []history.Event) [][]string {
+	memberships := [][]string{founders}
+	for _, change := range changes {
+		switch {
+		case change.Time <= span.From:
+			memberships[0] = change.Nodes
+		case change.Time < span.To:
+			memberships = append(memberships, change.Nodes)
 		}
 	}
-	return windows(all, func(absent []string) bool {
-		lacksQuorum := func(members []string) bool { return !layout.HasQuorum(members, absent) }
-		return len(absent) == 0 || !needsAll && !slices.ContainsFunc(memberships, lacksQuorum)
-	})
+	return memberships
 }
 
 // absencesWithWrongClocks returns the parts of other faults in which a clock was wrong, or a deadline may stem from one.
@@ -155,7 +165,7 @@ func OfNode(run *history.Run, node string) []Window {
 		}
 		return []string{""} // some other node
 	}
-	return windows(absences(run, hit), func(absent []string) bool { return !slices.Contains(absent, node) })
+	return windows(absences(run, hit), func(absent []string, _ service.Span) bool { return !slices.Contains(absent, node) })
 }
 
 // Disturbances returns the times in which one of the nodes that a node needs was faulted, starting, or out of its reach. A node
@@ -262,7 +272,7 @@ func Allowances(run *history.Run, outage service.Span) (clauses []string) {
 	return clauses
 }
 
-func noneAbsent(absent []string) bool { return len(absent) == 0 }
+func noneAbsent(absent []string, _ service.Span) bool { return len(absent) == 0 }
 
 // resumptions returns when TCP had resumed after each fault that made packets vanish, by the fault's number.
 func resumptions(run *history.Run) map[int]time.Duration {
@@ -303,7 +313,7 @@ func listening(run *history.Run) func(node string, restarted time.Duration) time
 
 // windows returns the longest times in which the system can do without all the nodes that were absent at some point.
 // They are in the order of their beginnings, and may overlap.
-func windows(all []absence, dispensable func(absent []string) bool) (found []Window) {
+func windows(all []absence, dispensable func(absent []string, span service.Span) bool) (found []Window) {
 	times := []time.Duration{0, history.Never}
 	for _, a := range all {
 		times = append(times, max(a.From, 0), a.To)
@@ -322,7 +332,7 @@ func windows(all []absence, dispensable func(absent []string) bool) (found []Win
 		end := first
 		for ; end < len(times)-1; end++ {
 			more := xslices.Distinct(slices.Concat(ever, absent[end]))
-			if !dispensable(more) {
+			if !dispensable(more, service.Span{From: times[first], To: times[end+1]}) {
 				break
 			}
 			ever = more

@@ -2,6 +2,7 @@ package calm
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,6 +22,10 @@ func TestWindows(t *testing.T) {
 	oneLink := fault(1, 10, 14, "partition", "n1", "n1>n2", "n2>n1")
 	restarted := append(fault(1, 10, 14, "kill", "n1"), history.Event{Time: 30 * s, Type: history.Listens, Nodes: []string{"n1"}})
 	inTurn := append(fault(1, 10, 14, "pause", "n1"), fault(2, 20, 24, "pause", "n2")...)
+	shrinks := func(at time.Duration) []history.Event {
+		return []history.Event{{Time: at * s, Took: s, Type: history.Members, Nodes: []string{"n1", "n2"}}}
+	}
+	paused := inTurn[:2]
 	needed := func(claim history.Availability) func(*history.Run) []Window {
 		return func(run *history.Run) []Window { return Needed(run, claim) }
 	}
@@ -36,6 +41,8 @@ func TestWindows(t *testing.T) {
 		"a node listens late":          {restarted, needed(""), "0-10 30-"},
 		"a node is never seen to":      {restarted[:2], needed(""), "0-10 194-"},
 		"the majority changes":         {inTurn, needed(history.WithMajority), "0-20 14-"},
+		"the cluster shrinks later":    {slices.Concat(paused, shrinks(30)), needed(history.WithMajority), "0-29 30-"},
+		"it has shrunk before":         {slices.Concat(shrinks(5), paused), needed(history.WithMajority), "0-4 5-10 14-"},
 		"a slow node is not gone":      {fault(1, 10, 14, "slow", "n1", "n1>n2"), needed(history.WithMajority), "0-10 14-"},
 		"a wrong clock is no absence":  {fault(1, 10, 14, "clock", "n1"), needed(""), "0-"},
 		"but it is a fault":            {fault(1, 10, 14, "clock", "n1"), FaultFree, "0-10 14-"},
