@@ -11,14 +11,15 @@ import (
 )
 
 // Membership says how nodes join and leave a running cluster, which the fault "members" needs. Each function sends its
-// request to the member at an address. If one fails, the next member is asked. A node that joins starts after Add, and does
-// not find itself in [Node.Members].
+// request to the member at an address. If one fails, the next member is asked. A node that joins starts once List includes
+// it, and does not find itself in [Node.Members].
 type Membership struct {
 	// Role is the role whose nodes join and leave. A system with roles must name it.
 	Role string
 	// Add and Remove change the members. The peer is as that member reaches it.
 	Add, Remove func(ctx context.Context, address string, peer Peer) error
-	// List returns the names of the members, such as "n1".
+	// List returns the members, including one that has been added but not started. Each is a name such as "n1", or one of
+	// the addresses of its Peer, which may be written as a URL.
 	List func(ctx context.Context, address string) ([]string, error)
 }
 
@@ -60,7 +61,7 @@ func (s System) useMembership(d *description.System, nodes *startedNodes) error 
 		List: func(ctx context.Context, c cluster.Cluster, at cluster.Node) (members []description.Member, err error) {
 			names, err := m.List(ctx, c.Address(at))
 			for _, name := range names {
-				members = append(members, description.Member{Node: name})
+				members = append(members, description.Member{Node: nodes.named(at, name)})
 			}
 			return members, err
 		},

@@ -97,6 +97,34 @@ func TestOperatorsRequestsReachTheirNodes(t *testing.T) {
 	}
 }
 
+// Like etcd, this system knows no name of a member that has not started.
+func TestMembersMayBeListedByAddress(t *testing.T) {
+	var added bool
+	system := replicated(false)
+	system.Membership = rashomontest.Membership{
+		Add: func(context.Context, string, rashomontest.Peer) error {
+			added = true
+			return nil
+		},
+		Remove: func(context.Context, string, rashomontest.Peer) error { return nil },
+		List: func(_ context.Context, address string) ([]string, error) {
+			if added {
+				return []string{"n1", "n2", "n3", "http://" + placeOf(address).Peers["n4"]}, nil
+			}
+			return cluster.Names(3), nil
+		},
+	}
+	target := startedTarget(t, system)
+	target.Program(placeOf("n4"))
+	var calls []string
+	if err := target.Join(t.Context(), threeOfFour{calls: &calls}, "n4"); err != nil {
+		t.Fatal(err)
+	}
+	if want := []string{"start n4"}; !slices.Equal(calls, want) {
+		t.Errorf("got %q, want %q", calls, want)
+	}
+}
+
 func TestSystemSaysWhatATargetCan(t *testing.T) {
 	target := startedTarget(t, rashomontest.System{
 		Command: "old", Dial: store.Dial,

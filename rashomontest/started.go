@@ -2,6 +2,9 @@ package rashomontest
 
 import (
 	"context"
+	"maps"
+	"path"
+	"slices"
 	"sync"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
@@ -34,6 +37,19 @@ func (s *startedNodes) peer(from, to cluster.Node) Peer {
 	peer := xslices.Find(s.nodes[from].Peers, func(p Peer) bool { return p.Name == to })
 	peer.Name = to // The nodes of an attached cluster were not started.
 	return peer
+}
+
+// named returns the node that another one knows by an address or a URL, or else the text itself.
+func (s *startedNodes) named(from cluster.Node, text string) cluster.Node {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	address := path.Base(text)
+	for _, peer := range s.nodes[from].Peers {
+		if peer.Address == address || slices.Contains(slices.Collect(maps.Values(peer.Ports)), address) {
+			return peer.Name
+		}
+	}
+	return text
 }
 
 // call calls a function such as System.Setup with the cluster's nodes, at the addresses for the function's own requests.
