@@ -87,7 +87,11 @@ func variantIn(run *history.Run, events []history.Event, v requested.Variant) Na
 
 // neverInjected returns the sentences on a family or a word with these events.
 func neverInjected(m history.Manifest, text string, events []history.Event) string {
-	failed := xslices.Find(events, func(e history.Event) bool { return e.Reason != "" })
+	// A fault that went wrong may be why later ones were skipped, although it is recorded after them.
+	failed := xslices.Find(events, func(e history.Event) bool { return e.Type == history.Trouble && e.Reason != "" })
+	if failed.Reason == "" {
+		failed = xslices.Find(events, func(e history.Event) bool { return e.Reason != "" })
+	}
 	if failed.Reason == "" {
 		return fmt.Sprintf("The run ended before a %s fault was due. Run longer, or remove it from %s.", text, faultsSetting(m))
 	}
