@@ -99,7 +99,7 @@ func (c *clients) fits(ctx context.Context) error {
 	lack, err := c.binds(ctx)
 	switch {
 	case lack != nil:
-		return lack
+		return fmt.Errorf("%w; choose another workload (--workload, System.Workload)", lack)
 	case errors.Is(err, errNoClient), errors.As(err, new(*guard.Panic)):
 		return fmt.Errorf("open a client for %s: %w", c.trial.Target, err)
 	}
