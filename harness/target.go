@@ -136,7 +136,7 @@ type Target struct {
 	// "log/*.txt"; what a node writes to stdout and stderr is always read.
 	LogFiles []string
 	// ReplicatedLog is how to read the nodes' own copies of a replicated log, if the system
-	// has one; see package internal/analysis/replicas.
+	// has one.
 	ReplicatedLog ReplicatedLog
 	// Probe reads a node's term, applied index and state hash, to check the replicas against each other.
 	Probe Probe
@@ -168,7 +168,7 @@ type Fault struct {
 }
 
 // A ReplicatedLog says how to read the nodes' own copies of a replicated log. They are read
-// when the clients have left, and internal/analysis/replicas holds them against Raft's properties.
+// when the clients have left, and checked against Raft's properties.
 type ReplicatedLog struct {
 	// Files are what Read needs, as patterns of path.Match within Place.Data.
 	Files []string

@@ -25,7 +25,7 @@ import (
 type Trial struct {
 	Target   Target
 	Workload Workload
-	Nemesis  Nemesis       // default: none
+	Nemesis  Nemesis       // default: none in Run, and the default faults in package rashomontest
 	World    cluster.World // default: whatever the Target brings
 	// Fallback, if not nil, is the world in which the trial starts over if, once the cluster is ready,
 	// its nodes turn out to connect to each other past World's links.

@@ -10,7 +10,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/history"
 )
 
-// Own is a workload of a user's own, with operations of her own, for clients of the
+// Own is a workload of your own, with its own operations, for clients of the
 // type C. The example is a whole one.
 type Own[C any] struct {
 	// Name is the one that --workload takes, and the key to Model when a run directory
@@ -23,7 +23,7 @@ type Own[C any] struct {
 	Final func(harness.Worker) harness.Generator
 	// Invoke carries out an operation.
 	Invoke Invoke[C]
-	// Kinds say what kinds of operations of her own mean, so that reads are told from
+	// Kinds say what the workload's own kinds of operations mean, so that reads are told from
 	// updates: a trial in which none of either was acknowledged has tested nothing.
 	Kinds history.Kinds
 	// Model is what a run is held against, such as checker.ModelOf; several are made one

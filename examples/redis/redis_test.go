@@ -35,12 +35,12 @@ var target = harness.Target{
 		return cluster.Program{Path: "redis-server", Args: []string{"--bind", host, "--port", port, "--dir", p.Data}}
 	},
 	Ready: func(ctx context.Context, c cluster.Cluster) error {
-		client := dial(c, c.Nodes()[0])
+		client := dial(c.Address(c.Nodes()[0]))
 		defer client.Close()
 		return client.Ping(ctx).Err()
 	},
 	Open: func(_ context.Context, c cluster.Cluster, node cluster.Node) (harness.Client, error) {
-		return dial(c, node), nil
+		return dial(c.ClientAddress(node, "")), nil
 	},
 }
 
@@ -66,9 +66,9 @@ func TestKilledRedisLosesCommits(t *testing.T) {
 // A client is a workloads.SetClient. It neither retries nor outlasts its context.
 type client struct{ *redis.Client }
 
-func dial(c cluster.Cluster, node cluster.Node) client {
+func dial(address string) client {
 	return client{redis.NewClient(&redis.Options{
-		Addr: c.Address(node), MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true,
+		Addr: address, MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true,
 	})}
 }
 

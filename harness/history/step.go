@@ -15,7 +15,7 @@ import (
 
 // A Step is what a node's own copy of a replicated log says that happened to it: the
 // words are those of Raft (Ongaro & Ousterhout, "In Search of an Understandable
-// Consensus Algorithm", 2014). Package internal/analysis/replicas holds the nodes' steps against
+// Consensus Algorithm", 2014). The checker compares the nodes' steps with
 // each other.
 //
 // As text, a step is a line of its Type, Term, Index and Text, such as

@@ -41,7 +41,7 @@
 // which also injects the faults of their links.
 //
 // Which faults work is found by building a cluster of one node. A command or test binary does that once, and shares
-// the answer with its workers through gobuild.SharedDir.
+// the answer with its workers.
 //
 // # Companions
 //

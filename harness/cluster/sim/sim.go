@@ -10,7 +10,7 @@
 //
 // A node is its [cluster.Program]'s Package, its Main or Run function, its image, or the executable at its Path.
 //
-// Package is a main package, which is built with the runtime of package overlay. Each start is a process
+// Package is a main package, which is built with a patched runtime. Each start is a process
 // of its own that runs only while the harness waits for it. Its system calls, including those of C code,
 // go to a simulated operating system. A kill is a real SIGKILL. It requires Linux on amd64 or arm64.
 //
@@ -18,7 +18,7 @@
 // system. It requires Linux on amd64. The image is used if Container.Only is set or Path is empty.
 //
 // Main is ordinary code that uses packages net, os and time. It runs in the harness's process, so all
-// nodes share their globals. The runtime of package overlay passes its system calls, and the sockets of
+// nodes share their globals. The patched runtime passes its system calls, and the sockets of
 // the clients, to the same operating system. A kill destroys the node's goroutines and releases their
 // locks.
 //
