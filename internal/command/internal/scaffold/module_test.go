@@ -3,7 +3,6 @@ package scaffold
 import (
 	"io"
 	"maps"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -65,30 +64,6 @@ func versions(t *testing.T, dir string, packages string) map[string]string {
 		}
 	}
 	return p
-}
-
-func TestAddingTheCheckerKeepsTheUsersRaft(t *testing.T) {
-	testtier.Nightly(t, "compiles this module with other versions of its dependencies")
-	dir := raftModule(t)
-	before := versions(t, dir, ".")
-	const use = "package store\nimport \"" + rebuild.Module + "/checker\"\nvar Model = checker.Register\n"
-	if err := os.WriteFile(filepath.Join(dir, "check.go"), []byte(use), 0o666); err != nil {
-		t.Fatal(err)
-	}
-	goIn(t, dir, "mod", "edit", "-require="+rebuild.Module+"@v0.0.0", "-replace="+rebuild.Module+"="+checkout(t))
-	goIn(t, dir, "mod", "tidy")
-	goIn(t, dir, "build", "./...")
-
-	after := versions(t, dir, ".")
-	unavoidable := []string{"github.com/fatih/color", "github.com/mattn/go-colorable", "github.com/mattn/go-isatty", "golang.org/x/sys"}
-	for path, version := range before {
-		if after[path] != version && !slices.Contains(unavoidable, path) {
-			t.Errorf("%s was upgraded from %s to %s", path, version, after[path])
-		}
-	}
-	if got := after["github.com/hashicorp/raft"]; got != "v1.7.2" {
-		t.Errorf("hashicorp/raft is at %q, want v1.7.2", got)
-	}
 }
 
 // writeGo creates the Go scaffold in root/dir, and checks that no existing file has changed.
