@@ -91,7 +91,7 @@ func (b builder) build(ctx context.Context, p platform) (string, error) {
 		return path, nil
 	}
 	fmt.Fprintln(b.log, "building for", p)
-	ldflags := fmt.Sprintf("-ldflags=-s -w -X %s/cmd/command.releaseVersion=%s", rebuild.Module, b.version)
+	ldflags := fmt.Sprintf("-ldflags=-s -w -X %s/internal/command.releaseVersion=%s", rebuild.Module, b.version)
 	build := b.toolchain.Command(ctx, "build", "-mod=readonly", ldflags, "-o", path, rebuild.Command)
 	build.Dir, build.Stderr = b.root, b.log
 	build.Env = append(build.Env, "CGO_ENABLED=0", "GOOS="+p.goos, "GOARCH="+p.goarch, "GOWORK=off", "GOTOOLCHAIN=local")
