@@ -12,6 +12,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	_ "github.com/rashomon-io/rashomon/harness/cluster/docker/agent" // for the sidecar, so that "go mod vendor" copies it
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/build/rebuild"
 )
