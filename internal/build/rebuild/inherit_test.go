@@ -78,10 +78,11 @@ func TestRebuildKeepsSettings(t *testing.T) {
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte(rebuilding), 0o600))
 	must(t, os.WriteFile(filepath.Join(dir, "main_test.go"), []byte("package main\nimport \"testing\"\nfunc TestAgain(*testing.T) { main() }\n"), 0o600))
+	const user = Module + "/m" // which may import this package
 	for _, test := range []struct{ script, want string }{
-		{`cp "$ROOT/go.mod" "$ROOT/go.sum" . && chmod u+w go.* && go mod edit -module example.com/m -require ` + Module + `@v0.0.0 -replace ` + Module + `="$ROOT"`, ""},
+		{`cp "$ROOT/go.mod" "$ROOT/go.sum" . && chmod u+w go.* && go mod edit -module ` + user + ` -require ` + Module + `@v0.0.0 -replace ` + Module + `="$ROOT"`, ""},
 		{`go run -tags tagged -ldflags "-s -w -X 'main.version=a b'" .`, "rebuilt a b"},
-		{`go test -tags tagged -ldflags "-X example.com/m.version=c" -v .`, "rebuilt c"},
+		{`go test -tags tagged -ldflags "-X ` + user + `.version=c" -v .`, "rebuilt c"},
 		{`GOFLAGS="$GOFLAGS -ldflags=-X=main.version=d" go run -trimpath -tags tagged .`, "rebuilt d"},
 		{`go build -tags tagged && ! GOTMPDIR=$PWD/missing ./m`, "/missing"},
 	} {
