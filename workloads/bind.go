@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/harness/history"
@@ -82,13 +81,9 @@ func wanted(want reflect.Type, client harness.Client) string {
 	if want.Kind() != reflect.Interface {
 		return fmt.Sprintf("a client of type %s, not %T", want, client)
 	}
-	omitted := []string{"Close"}
-	if want == reflect.TypeFor[RegisterClient]() || want == reflect.TypeFor[RegisterDeleter]() {
-		omitted = append(omitted, "CompareAndSet") // which is optional
-	}
 	var methods []string
 	for i := range want.NumMethod() {
-		if name := want.Method(i).Name; !slices.Contains(omitted, name) {
+		if name := want.Method(i).Name; name != "Close" {
 			methods = append(methods, name)
 		}
 	}
