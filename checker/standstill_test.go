@@ -73,6 +73,12 @@ func TestWhatExplainsAStandstill(t *testing.T) {
 			run.Manifest.DependencyRoles = dependencies
 		}
 	}
+	twoMembers := func(from, to time.Duration) func(*history.Run) {
+		return func(run *history.Run) {
+			all := run.Manifest.Nodes
+			addEvents(run, history.Event{Time: from, Type: history.Members, Nodes: all[:2]}, history.Event{Time: to, Type: history.Members, Nodes: all})
+		}
+	}
 	for name, c := range map[string]struct {
 		change func(*history.Run)
 		want   Conformance
@@ -88,6 +94,8 @@ func TestWhatExplainsAStandstill(t *testing.T) {
 		"a briefly wrong clock":     {beside(clock(s), 8*s, 12*s), NotAsClaimed},
 		"a deadline by wrong clock": {beside(clock(time.Hour), 8*s, 12*s), AsClaimed},
 		"a second absence":          {beside(history.Event{Family: "pause", Nodes: []string{"n2"}}, 20*s, 40*s), AsClaimed},
+		"two members at the time":   {twoMembers(6*s, 62*s), AsClaimed},
+		"two members before it":     {twoMembers(6*s, 8*s), NotAsClaimed},
 		"a long stall":              {stall(20 * s), Undecided},
 		"a short stall":             {stall(s), NotAsClaimed},
 	} {

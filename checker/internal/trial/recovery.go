@@ -77,10 +77,10 @@ func recoveryOf(run *history.Run, wait history.Event) *recovery {
 	}
 	if r.waited() { // The final reads would hide that the other kinds were still being asked for.
 		awaited := service.LedgerOf(run, wait.Time).Lapses(xslices.Filter(nodes, r.awaited), r.since)
-		r.checkShares(awaited)
 		for _, lapse := range awaited {
 			r.checkKind(lapse)
 		}
+		r.checkShares(awaited) // last, because a share of the whole cluster does not say which node fails
 	}
 	return r
 }
