@@ -203,7 +203,8 @@ const (
 	Healthy Phase = "healthy"
 	// Settling begins with a first round of final reads in which updates were missing or
 	// nodes disagreed. Its event's Detail is what was still amiss in the last round, if anything. Its
-	// Reason is set if the harness had to stop repeating early, and then no final phase follows.
+	// Reason is set if the harness had to stop repeating early, and then no final phase follows. Its Mode is
+	// "agreed" if all nodes lacked the same updates in the end, and the claim allows losses.
 	Settling Phase = "settling"
 	Final    Phase = "final" // each client's last reads
 	Done     Phase = "done"  // the end of the final phase

@@ -123,6 +123,9 @@ func (r *Run) settling() string {
 	if e.Detail == "" {
 		return fmt.Sprintf("The system settled within %.1f s after the load stopped.", (final - e.Time).Seconds())
 	}
+	if e.Mode != "" {
+		return fmt.Sprintf("The nodes agreed %.1f s after the load stopped, without some acknowledged updates.", (final - e.Time).Seconds())
+	}
 	return fmt.Sprintf("The system did not settle: %.1f s after the load stopped, %s.", (final - e.Time).Seconds(), e.Detail)
 }
 

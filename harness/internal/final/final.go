@@ -69,12 +69,12 @@ func (f Reads) Run(ctx context.Context, readBack ReadBack) bool {
 		settling.Reason = "the first reads timed out"
 	} else if repeats {
 		f.Load.Situation.Note(settling, stopped)
-		final.Time, settling.Detail, settling.Reason = f.repeat(ctx, stopped, first)
+		settling, final = f.repeat(ctx, settling, stopped, first).mark(settling)
 	}
 	if ctx.Err() == nil && readBack != nil {
 		if round := f.readBackAfter(ctx, readBack, first, timedOut, settling, final); round.Amiss() != "" {
 			repeats = true
-			final.Time, settling.Detail, settling.Reason = f.repeat(ctx, f.Load.Recorder.Now(), round)
+			settling, final = f.repeat(ctx, settling, f.Load.Recorder.Now(), round).mark(settling)
 		}
 	}
 	if ctx.Err() != nil {
@@ -89,12 +89,12 @@ func (f Reads) Run(ctx context.Context, readBack ReadBack) bool {
 	return true
 }
 
-// repeat returns when the last round began and what it found amiss, or why it had to stop
-// early. Rounds that only watch for progress stay out of the history, where they would count the same
+// repeat repeats the final reads until the wait is over. That is before the timeout if they show a loss which the claim
+// allows. Rounds that only watch for progress stay out of the history, where they would count the same
 // stale reads many times. Those that drain queues cannot. Between rounds, one read of each replica that is behind is
 // repeated and recorded, which measures its lag.
-func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Result) (final time.Duration, amiss, cut string) {
-	amiss = last.Amiss()
+func (f Reads) repeat(ctx context.Context, settling history.Event, stopped time.Duration, last settle.Result) ending {
+	amiss := last.Amiss()
 	progressed := stopped
 	if resumed, _ := f.Load.Situation.TCPResumed(); f.Limits.Requested.Settle == 0 { // an update may wait in an old connection
 		progressed = max(stopped, resumed)
@@ -103,7 +103,8 @@ func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Re
 	boundsPassed := f.boundsPassed(stopped, last.Disagree) // The first round after that is recorded.
 	reportAt := limits.Silence
 	hasFailed := sync.OnceValue(func() bool { return f.HasFailed(ctx) })
-	clean := 0 // rounds in a row that found nothing amiss
+	clean := 0         // rounds in a row that found nothing to wait for
+	forbidden := false // whether the claim has turned out not to allow the loss
 	for failures := 0; failures < maxFailedRounds; {
 		now := f.Load.Recorder.Now()
 		nextDue := cmp.Or(boundsPassed, progressed+timeout) // A round begins when the timeout has passed.
@@ -112,11 +113,11 @@ func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Re
 			pause = 0
 		}
 		if cut := f.cannotSettle(progressed - stopped); cut != "" {
-			return 0, amiss, cut
+			return ending{amiss: amiss, cut: cut}
 		}
 		byDefaultInRealTime := f.Limits.Requested.Settle == 0 && !f.Limits.Virtual
 		if byDefaultInRealTime && now-stopped > f.AfterFailure && hasFailed() {
-			return 0, amiss, "the trial had already failed"
+			return ending{amiss: amiss, cut: "the trial had already failed"}
 		}
 		if now+pause-stopped > reportAt {
 			reportAt = f.reportWait(now-stopped, reportAt, amiss, last, timeout)
@@ -144,7 +145,12 @@ func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Re
 			due = due && began >= progressed+timeout
 		}
 		clean++
-		if round.Amiss() != "" || !round.Complete {
+		isLost := !forbidden && f.showsLoss(round, began-stopped)
+		if round.Amiss() != "" && !isLost || !round.Complete {
+			clean = 0
+		}
+		if clean >= cleanRounds && isLost && !f.allows(ctx, settling, f.endWith(began, round)) {
+			forbidden = true
 			clean = 0
 		}
 		last = round
@@ -154,14 +160,14 @@ func (f Reads) repeat(ctx context.Context, stopped time.Duration, last settle.Re
 		case timedOut:
 			failures = maxFailedRounds
 		case stuck && round.Missing: // reads that failed do not excuse this
-			return began, round.Amiss(), ""
+			return f.endWith(began, round)
 		case !round.Complete && due:
 			failures++
 		case clean >= cleanRounds, stuck && round.Complete && clean == 0:
-			return began, round.Amiss(), ""
+			return f.endWith(began, round)
 		}
 	}
-	return 0, amiss, "the repeated reads failed"
+	return ending{amiss: amiss, cut: "the repeated reads failed"}
 }
 
 // pause returns the time between two rounds, which grows with the wait and with the time since the last progress.

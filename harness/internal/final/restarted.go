@@ -19,10 +19,14 @@ func (f Reads) ReadOnce(ctx context.Context, timeout time.Duration) {
 	f.Load.FinalRound(ctx, func(worker int) clientload.Generator { return once(f.Generator(worker)) }, false, 0)
 }
 
-// AwaitSame gives restarted nodes some time to apply their logs, and returns the last round of reads.
+// AwaitSame gives restarted nodes some time to apply their logs, and returns the last round of reads. That is
+// zero if they answer as they did before the restart.
 func (f Reads) AwaitSame(ctx context.Context) settle.Result {
 	for pause := MinPause; ; pause *= 2 {
 		round, _ := f.round(ctx, false)
+		if f.agreesOnLoss(round) {
+			return settle.Result{}
+		}
 		if round.Amiss() == "" || pause > f.Limits.Settle()/4 || !concurrently.Sleep(ctx, pause) {
 			return round
 		}

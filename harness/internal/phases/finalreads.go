@@ -39,7 +39,6 @@ func (f FinalReads) run(ctx context.Context) {
 		}
 		reads.AwaitRepeats(ctx)
 		reads.DetectReadRepair(ctx, f.Workers.Unread().Keys())
-		reads.Decides = f.decides
 		check := f.ReadBack
 		check.Reads = reads
 		readBack = check.Run
@@ -59,6 +58,7 @@ func (f FinalReads) reads() final.Reads {
 	waits := f.Waits.Limits()
 	waits.ClockError = load.Situation.ClockError()
 	reads := final.Reads{Load: load, Limits: waits, Generator: f.Workers.Final, HasFailed: hasFailed, AfterFailure: time.Minute, Logf: f.Course.Logf}
+	reads.Decides = f.decides
 	if f.Brief {
 		reads.AfterFailure = waits.Settle() * 3 / 2
 	}

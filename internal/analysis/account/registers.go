@@ -40,6 +40,9 @@ func (o *Object) firstSeen(u *Update) time.Duration {
 	return o.firstSighting(u).at
 }
 
+// WasRead reports whether a read of a register has returned the value of a write.
+func (o *Object) WasRead(u *Update) bool { return !u.Removes && o.firstSeen(u) != history.Never }
+
 // FirstObserver returns the operation that first saw the value of a write after its invocation. It returns nil if there
 // is none, or in a live account.
 func (o *Object) FirstObserver(u *Update) *history.Operation { return o.firstSighting(u).by }

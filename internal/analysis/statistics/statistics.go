@@ -50,8 +50,8 @@ type Statistics struct {
 	// Lag has the greatest lag of each node that answered reads: how long before a read the oldest update that it
 	// lacked had been acknowledged. It is nil if the workload's reads do not show that.
 	Lag map[string]time.Duration `json:"lag_ns,omitempty"`
-	// Settling is from the end of the load until the final reads showed every acknowledged update
-	// and the nodes agreed. It is zero if the first reads did, and negative if none did.
+	// Settling is from the end of the load until the nodes agreed in the final reads, and those showed every
+	// acknowledged update unless the claim allows losses. It is zero if the first reads did, and negative if none did.
 	Settling      time.Duration  `json:"settling_ns,omitempty"`
 	LeaderChanges []LeaderChange `json:"leader_changes,omitempty"`
 	// IdleLeaders counts those LeaderChanges with a negative Took in which the system did name a
@@ -151,7 +151,8 @@ func settling(run *history.Run) time.Duration {
 		if e.Type != history.PhaseBegins || e.Phase != history.Settling {
 			continue
 		}
-		if final := run.PhaseBegins(history.Final); e.Detail == "" && final != history.Never {
+		settled := e.Detail == "" || e.Mode != ""
+		if final := run.PhaseBegins(history.Final); settled && final != history.Never {
 			return final - e.Time
 		}
 		return -1

@@ -15,6 +15,8 @@ type Result struct {
 	Missing, Disagree bool
 	// Lacking is a lower bound on the updates that were missing from the reads of one worker.
 	Lacking int64
+	// Shortfall describes the missing updates.
+	Shortfall Shortfall
 	// Changed means that a read had another answer than before Freeze, or none.
 	Changed bool
 	// Improved means that some answer came closer to the expected one than in any earlier round.
@@ -64,6 +66,7 @@ type round struct {
 	drained map[account.Name]*account.Read // the last dequeue of each queue
 	drains  bool                           // it has dequeues, whatever their outcome
 	once    bool                           // it must not be repeated
+	missing Shortfall
 }
 
 // Begin starts a round of final reads. No operation may be in progress.
@@ -106,6 +109,7 @@ func (t *Tracker) read(worker int, r *account.Read) {
 		t.round.drained[q.key] = r
 	case !r.Partial:
 		gap := r.Lacks(history.Never)
+		t.round.missing.add(r, gap, t.newest.first())
 		t.round.add(reader{q, worker}, r.Op.Node, r.Contents(), gap.Count)
 		t.round.answers[reader{q, worker}].straggler = stragglerOf(worker, r, gap)
 	case r.Op.Kind != history.ReadLog:
@@ -124,6 +128,7 @@ func (t *Tracker) readCustom(worker int, o *history.Operation, values []int64) {
 		q.input = o.Input.String()
 	} else if b := t.objects[o.Key]; b != nil && t.custom.areShown() && !b.showsWrite(values) {
 		lag = 1
+		t.round.missing.Recent = true
 	}
 	t.round.add(reader{q, worker}, o.Node, slices.Sorted(slices.Values(values)), lag)
 }
@@ -150,7 +155,7 @@ func (t *Tracker) End() Result {
 	defer t.mu.Unlock()
 	r := t.round
 	t.round = nil
-	result := Result{Repeatable: !r.once, Complete: true, Drains: r.drains}
+	result := Result{Repeatable: !r.once, Complete: true, Drains: r.drains, Shortfall: r.missing}
 	different := map[question]map[uint64]bool{}
 	for who, a := range r.answers {
 		if different[who.question] == nil {

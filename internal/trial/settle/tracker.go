@@ -27,6 +27,7 @@ type Tracker struct {
 	account *account.Account
 	objects map[string]*customObject
 	custom  customValues
+	newest  acknowledgements
 
 	round    *round                // nil between rounds
 	covered  map[account.Name]bool // the keys that the last complete round read, and whether each was amiss
@@ -53,6 +54,9 @@ func (t *Tracker) Observe(worker int, o *history.Operation) {
 	if r := t.round; r != nil {
 		r.once = r.once || !consumes(o.Kind, custom) && !repeatable(o.Kind, meaning)
 		r.drains = r.drains || consumes(o.Kind, custom)
+	}
+	if o.Outcome == history.OK && meaning.Updates {
+		t.newest.add(o)
 	}
 	switch {
 	case o.Outcome == history.Fail:
