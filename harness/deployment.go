@@ -136,7 +136,7 @@ func (d *deployment) start(ctx context.Context, waiting *starting.Wait) error {
 func (d *deployment) newStarter(waiting *starting.Wait) *starting.Starter {
 	t, traits := d.trial, caller.TraitsOf(&d.trial.Target)
 	s := &starting.Starter{
-		Name: t.Target.String(), Stages: t.layout.stages, Ports: t.Target.Ports,
+		Name: t.Target.String(), Stages: t.layout.stages, Ports: t.Target.Ports, LeaderOnly: t.Target.LeaderOnly,
 		Prepare: t.Target.Prepare, PreparesFirst: traits.PrepareChecksReadiness, Fits: d.clients.fits, HarmsDisks: t.harmsDisks,
 		Dir: t.Dir, Files: d.files, Temporary: t.args.Temporary, Limits: d.waits.Planned, Progress: t.Progress,
 		ListenAdvice: func(port string) string { return listenAdvice(traits.OfSystem, d.programs.Embedded(), port) },

@@ -48,7 +48,7 @@ func TestStartRestarts(t *testing.T) {
 	}{
 		"joins late":     {0, 3, 5, 5, "n1 exited 5 times"},
 		"never joins":    {0, 3, 6, 5, tooEarly},
-		"no node starts": {0, 1, 3, 2, tooEarly},
+		"no node starts": {0, 1, 3, 2, "every node has exited again and again, so it got only 2 restarts"},
 		"more":           {7, 1, 7, 7, "n1 exited 7 times"},
 		"none":           {-1, 3, 1, 0, tooEarly},
 	} {

@@ -67,6 +67,13 @@ func (w *Watch) restartLimit(node cluster.Node, status string) int {
 	return defaultStartRestarts
 }
 
+// gaveUpOnAll reports whether a node gets fewer restarts than the default, because no node stays up.
+func (w *Watch) gaveUpOnAll(node cluster.Node, status string) bool {
+	w.restarts.mu.Lock()
+	defer w.restarts.mu.Unlock()
+	return w.StartRestarts == 0 && w.restartLimit(node, status) == hopelessRestarts
+}
+
 // restartEarly restarts a node that has exited, and reports whether that is still allowed.
 func (w *Watch) restartEarly(node cluster.Node, status string) bool {
 	s := &w.restarts

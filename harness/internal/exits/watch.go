@@ -107,6 +107,7 @@ func (w *Watch) crashed(node cluster.Node, status string) {
 	words := logwatch.FromCause(w.Logs.LastLines(node))
 	told := logwatch.Shorten(words)
 	earlier := w.restarts.of(node)
+	hopeless := w.gaveUpOnAll(node, status)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
@@ -115,7 +116,7 @@ func (w *Watch) crashed(node cluster.Node, status string) {
 	case !w.serves:
 		w.Supervisor.Abandon(node)
 		select {
-		case w.early <- tooEarly(node, append(earlier, w.describeExit(node, status))):
+		case w.early <- tooEarly(node, append(earlier, w.describeExit(node, status)), hopeless):
 		default:
 		}
 		return
@@ -180,7 +181,7 @@ func (w *Watch) describeExit(node cluster.Node, status string) string {
 
 // tooEarly is the error of a node that ended before the cluster served. It begins with the first of its
 // exits, because later ones may only be due to the files that the first left behind.
-func tooEarly(node cluster.Node, exits []string) error {
+func tooEarly(node cluster.Node, exits []string, allExited bool) error {
 	first, last := exits[0], exits[len(exits)-1]
 	err := fmt.Errorf("%s exited before the cluster was ready: %s", node, first)
 	if len(exits) == 1 {
@@ -189,7 +190,11 @@ func tooEarly(node cluster.Node, exits []string) error {
 	if logwatch.MessageKind(last) != logwatch.MessageKind(first) {
 		err = fmt.Errorf("%w; its last start ended with %s", err, last)
 	}
-	return fmt.Errorf("%w; gave up after %s (if it only needs more time, raise start-restarts, or StartRestarts in Go)", err, plural.Count(len(exits)-1, "restart"))
+	restarts := plural.Count(len(exits)-1, "restart")
+	if allExited {
+		return fmt.Errorf("%w; every node has exited again and again, so it got only %s (if they need more time, set start-restarts, or StartRestarts in Go)", err, restarts)
+	}
+	return fmt.Errorf("%w; gave up after %s (if it only needs more time, raise start-restarts, or StartRestarts in Go)", err, restarts)
 }
 
 // Begin says that the cluster serves now. It returns the error of a node that ended

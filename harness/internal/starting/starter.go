@@ -54,6 +54,9 @@ var ErrNotReady = errors.New("not ready")
 const (
 	firstReadyTimeout = 500 * time.Millisecond // for the whole cluster
 	maxReadyTimeout   = 10 * time.Second       // per node
+	// followersStayUp is how long no node may exit after only the leader has answered. A follower that has failed to join
+	// may still accept connections while it shuts down, and a container's exit is reported late.
+	followersStayUp = time.Second
 )
 
 // A Starter brings up one cluster.
@@ -62,6 +65,8 @@ type Starter struct {
 	Stages []Stage
 	Health []HealthCheck
 	Ports  []string
+	// LeaderOnly means that the readiness checks get no answer from the other nodes.
+	LeaderOnly bool
 	// Bootstrap and Prepare are those of the target, and nil if they are not due. PreparesFirst means that Prepare is the last
 	// part of the readiness check, so nodes may still be restarted during it.
 	Bootstrap     func(context.Context, cluster.Cluster, io.Writer) error
@@ -133,10 +138,8 @@ func (s *Starter) Start(ctx context.Context) error {
 			return s.startError(starting, err)
 		}
 	}
-	for !s.Watch.Settled() {
-		if err := s.awaitReady(starting, s.Stages[len(s.Stages)-1], false); err != nil {
-			return s.startError(starting, err)
-		}
+	if err := s.awaitAllUp(starting); err != nil {
+		return s.startError(starting, err)
 	}
 	if err := s.Watch.Begin(); err != nil {
 		return fmt.Errorf("start %s: %w", s.Name, err)
@@ -154,6 +157,21 @@ func (s *Starter) Start(ctx context.Context) error {
 		return err
 	}
 	return s.Fits(ctx)
+}
+
+// awaitAllUp repeats the last readiness check for as long as nodes exit and are restarted.
+func (s *Starter) awaitAllUp(ctx context.Context) error {
+	for {
+		if s.LeaderOnly && s.Watch.Nodes > 1 {
+			concurrently.Sleep(ctx, followersStayUp)
+		}
+		if s.Watch.Settled() {
+			return nil
+		}
+		if err := s.awaitReady(ctx, s.Stages[len(s.Stages)-1], false); err != nil {
+			return err
+		}
+	}
 }
 
 // startError returns the error of a cluster that has not become ready.
