@@ -153,14 +153,11 @@ func (c check) attribute(found *findings) {
 		if undated := v.Part == LogsPart && len(v.Witness) == 0; undated { // Its time is when the logs were read.
 			continue
 		}
-		found.Violations[i].Sentence += trial.NameRule(run, v.At()) + trial.FinalNote(run, v, advice)
-		if !c.claim.AllowsViolation(v) {
-			found.Violations[i].Sentence += trial.Advice(run, v)
-		}
+		trial.Complete(run, &found.Violations[i], !c.claim.AllowsViolation(v), advice)
 	}
 	for _, g := range found.Guarantees {
 		if g.Violation != nil {
-			g.Violation.Sentence += trial.FinalNote(run, *g.Violation, advice) + trial.Advice(run, *g.Violation)
+			trial.Complete(run, g.Violation, true, advice)
 		}
 	}
 }

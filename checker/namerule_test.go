@@ -10,7 +10,7 @@ import (
 )
 
 func TestViolationNamesTheRuleForFileNames(t *testing.T) {
-	const posix, ext4 = "may need the POSIX rule", "ext4's rule for file names suffices"
+	const posix = "may need the POSIX rule"
 	counted := func(lost int64) *history.Activity {
 		return &history.Activity{Counts: map[history.Counter]int64{history.BytesDropped: 0, history.CommittedNamesLost: lost}}
 	}
@@ -21,7 +21,7 @@ func TestViolationNamesTheRuleForFileNames(t *testing.T) {
 		want     string
 	}{
 		"a committed name was lost": {"posix", 50 * time.Second, counted(1), posix},
-		"none was lost":             {"posix", 50 * time.Second, counted(0), ext4},
+		"none was lost":             {"posix", 50 * time.Second, counted(0), ""},
 		"nothing was counted":       {"posix", 50 * time.Second, nil, posix},
 		"after the violation":       {"posix", 70 * time.Second, counted(1), ""},
 		"default mode":              {"torn", 50 * time.Second, counted(0), ""},
@@ -34,7 +34,7 @@ func TestViolationNamesTheRuleForFileNames(t *testing.T) {
 			{Time: test.at + time.Second, Type: history.Heal, Fault: 1, Family: "powerloss", Activity: test.activity},
 		}, run.Events...)
 		got := Check(t.Context(), run, Register, Options{}).Violations[0].Sentence
-		if strings.Contains(got, posix) != (test.want == posix) || strings.Contains(got, ext4) != (test.want == ext4) {
+		if strings.Contains(got, "ext4") != (test.want == posix) || !strings.Contains(got, test.want) {
 			t.Errorf("%s: %s", name, got)
 		}
 	}

@@ -1,11 +1,11 @@
 package checker
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 )
 
@@ -17,7 +17,7 @@ func (r Result) Unexpected(claim history.Claim) (names []string) {
 	for _, p := range r.PromisesFor(claim).required(Broken) {
 		names = xslices.Distinct(append(names, p.BrokenBy...))
 		if p.Named && len(p.BrokenBy) == 0 {
-			ofGuarantees = append(ofGuarantees, fmt.Sprintf("the guarantee %q is broken", p.Name))
+			ofGuarantees = append(ofGuarantees, claims.IsBroken(p.Name))
 		}
 	}
 	byTime := xslices.Map(r.Violations, anomaly.Violation.Title)

@@ -35,7 +35,7 @@ func (r *Result) checkUnexplainedLoss(run *history.Run, claim policy.Policy, cla
 		return nil
 	}
 	v := r.Violations[i]
-	v.Anomaly, v.Also = severeLoss, nil
+	v.Anomaly, v.Also, v.Shows = severeLoss, nil, anomaly.LostCommit
 	v.Sentence = fmt.Sprintf("No failover explains this loss: %s. For example: %s %s", clause, v.Sentence, policy.Allow(anomaly.LostCommit).Advice(run.Manifest))
 	return []anomaly.Violation{v}
 }

@@ -108,10 +108,11 @@ func (s System) checkSaved(ctx context.Context, run *history.Run) (summary.Summa
 		stored = checker.Result{Verdict: checker.Unknown} // An interrupted run has no result.
 	}
 	result := model.Recheck(ctx, run, checker.Options{Engine: checker.Engine(s.Engine)}, stored.Verdict)
-	brief := summary.Of(run, result)
-	brief.Rows = append(systemtest.Advice(run.Manifest.Claim, result), brief.Rows...)
+	brief := systemtest.InGo(summary.Of(run, result), true)
+	brief.Verbose = testing.Verbose()
+	brief.Rows = append(systemtest.Advice(result), brief.Rows...)
 	if stored.AsClaimed != "" && stored.AsClaimed != result.AsClaimed {
-		brief.Rows = slices.Insert(brief.Rows, 0, summary.Row{Label: "stored verdict", Text: summary.Verdict(stored.AsClaimed) + ", which the run's report still shows"})
+		brief.Keep("stored verdict", summary.Verdict(stored.AsClaimed)+", which the run's report still shows")
 	}
 	return brief, nil
 }

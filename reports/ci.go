@@ -14,6 +14,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/base/github"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/reports/internal/view"
@@ -32,8 +33,9 @@ func JUnit(w io.Writer, entries ...Entry) error {
 			Time: fmt.Sprintf("%.3f", view.End(shown).Seconds()),
 		}
 		if why := troubled(shown); why != nil {
-			said := &junit.Result{Message: why[0], Type: shown.Result.Judgement(), Data: strings.Join(append(why[1:], again(shown)...), "\n")}
+			said := &junit.Result{Message: headline(e), Type: strings.ToLower(summary.Inconclusive), Data: strings.Join(append(why, again(shown)...), "\n")}
 			if shown.Result.AsClaimed == checker.NotAsClaimed {
+				said.Type = anomalyOf(shown)
 				test.Failure = said
 			} else {
 				test.Error = said
@@ -48,20 +50,32 @@ func JUnit(w io.Writer, entries ...Entry) error {
 	return all.WriteXML(w)
 }
 
+// headline returns the reason for a run's verdict, in one short line.
+func headline(e Entry) string {
+	const limit = 200
+	return Clean(summary.Reason([]summary.Entry{summary.Entry(e)}), limit)
+}
+
+// anomalyOf returns the name of a failed run's foremost violation.
+func anomalyOf(e view.Cleaned) string {
+	violations, _ := e.Violations(1)
+	if len(violations) == 0 {
+		return e.Result.Judgement()
+	}
+	return string(cmp.Or(violations[0].Shows, violations[0].Anomaly))
+}
+
 // Annotations writes what GitHub's runners show beside a change: an error for each run that is not
 // as claimed, and a warning for each that is undecided. An error of w is not reported.
 func Annotations(w io.Writer, entries ...Entry) {
-	// https://docs.github.com/en/actions/reference/workflows-and-actions/workflow-commands
-	message := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
-	title := strings.NewReplacer("%", "%25", ":", "%3A", ",", "%2C")
 	for _, e := range entries {
 		shown := enter(e)
 		if why := troubled(shown); why != nil {
-			command := "warning"
+			level := github.Warning
 			if shown.Result.AsClaimed == checker.NotAsClaimed {
-				command = "error"
+				level = github.Error
 			}
-			fmt.Fprintf(w, "::%s title=%s::%s\n", command, title.Replace(view.VerdictLine(shown)), message.Replace(strings.Join(append(why, again(shown)...), "\n")))
+			github.Annotate(w, level, view.VerdictLine(shown), strings.Join(append(why, again(shown)...), "\n"))
 		}
 	}
 }
@@ -71,16 +85,16 @@ func Annotations(w io.Writer, entries ...Entry) {
 func Markdown(w io.Writer, entries ...Entry) {
 	for _, e := range entries {
 		shown := enter(e)
-		fmt.Fprintf(w, "### %s\n\n", plainMarkdown.Replace(view.VerdictLine(shown)))
+		fmt.Fprintf(w, "### %s\n\n", github.Plain(view.VerdictLine(shown)))
 		for _, sentence := range troubled(shown) {
-			fmt.Fprintf(w, "- %s\n", plainMarkdown.Replace(sentence))
+			fmt.Fprintf(w, "- %s\n", github.Plain(sentence))
 		}
 		fmt.Fprintln(w)
 		table := tablewriter.NewTable(w, tablewriter.WithRenderer(renderer.NewMarkdown()), tablewriter.WithHeaderAutoFormat(tw.Off), tablewriter.WithRowAutoWrap(tw.WrapNone),
 			tablewriter.WithHeaderAlignment(tw.AlignLeft), tablewriter.WithRowAlignment(tw.AlignLeft))
-		table.Header([]string{"metric", plainMarkdown.Replace(shown.Name())})
+		table.Header([]string{"metric", github.Plain(shown.Name())})
 		for _, row := range view.Rows(shown) {
-			_ = table.Append([]string{plainMarkdown.Replace(row[0]), plainMarkdown.Replace(row[1])}) // fails only where w does
+			_ = table.Append([]string{github.Plain(row[0]), github.Plain(row[1])}) // fails only where w does
 		}
 		_ = table.Render()
 		for _, line := range again(shown) {
@@ -90,9 +104,6 @@ func Markdown(w io.Writer, entries ...Entry) {
 	}
 }
 
-// plainMarkdown takes their meaning from characters that have one.
-var plainMarkdown = strings.NewReplacer("<", "&lt;", "&", "&amp;", "|", "\\|", "*", "\\*", "_", "\\_", "`", "\\`", "[", "\\[", "!", "\\!", "~", "\\~", "\\", "\\\\")
-
 // troubled says why a run is no pass: its violations, or else what is unknown. It is nil for one
 // that is as claimed.
 func troubled(e view.Cleaned) (sentences []string) {
@@ -100,7 +111,7 @@ func troubled(e view.Cleaned) (sentences []string) {
 		return nil
 	}
 	violations, all := e.Violations(view.TextViolations)
-	sentences = xslices.Map(violations, func(v view.Explained) string { return v.Title() + ": " + v.Sentence })
+	sentences = xslices.Map(violations, func(v view.Explained) string { return summary.Name(v.Violation) + ": " + v.Sentence })
 	if more := all - len(violations); more > 0 {
 		sentences = append(sentences, "… and "+Counted(more, "more violation"))
 	}

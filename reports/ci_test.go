@@ -37,8 +37,11 @@ func TestMachinesAreTold(t *testing.T) {
 	if read.Tests != 4 || read.Failures != 2 || read.Errors != 1 {
 		t.Errorf("%d tests, %d failures, %d errors; want 4, 2, 1", read.Tests, read.Failures, read.Errors)
 	}
-	if failed := read.Suites[0].Testcases[1]; failed.Name != "raft reads=local seed 42" || failed.Time != "20.000" || !strings.HasPrefix(failed.Failure.Message, "stale read: p0 read k1 = 1007 through n1") {
+	if failed := read.Suites[0].Testcases[1]; failed.Name != "raft reads=local seed 42" || failed.Time != "20.000" || !strings.HasPrefix(failed.Failure.Data, "stale read: p0 read k1 = 1007 through n1") {
 		t.Errorf("the failure is %+v: %+v", failed, failed.Failure)
+	}
+	if failure := read.Suites[0].Testcases[1].Failure; failure.Type != "stale read" || !strings.HasPrefix(failure.Message, "raft reads=local ") || len(failure.Message) > 100 {
+		t.Errorf("the failure has the type %q and the message %q", failure.Type, failure.Message)
 	}
 
 	text.Reset()

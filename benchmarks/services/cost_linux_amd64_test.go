@@ -47,7 +47,7 @@ func (c command) untilFound(target string, seed int) time.Duration {
 	must(c, hunt.Start())
 	interrupt := sync.OnceFunc(func() { must(c, hunt.Process.Signal(os.Interrupt)) })
 	for lines := bufio.NewScanner(progress); lines.Scan(); {
-		if strings.Contains(lines.Text(), ": FAIL (") {
+		if strings.HasPrefix(lines.Text(), "examining ") {
 			interrupt()
 		}
 	}

@@ -261,6 +261,12 @@ type Violation struct {
 	Sentence string `json:"sentence"`
 	// Circumstances is the part of Sentence that lists the faults near the violation, whether or not they caused it.
 	Circumstances string `json:"circumstances,omitempty"`
+	// IfCrashed and IfLate are the parts of Sentence that apply only if a crash caused the violation, and only if
+	// the missing updates may still arrive. Reports leave them out if they have found another cause.
+	IfCrashed string `json:"if_crashed,omitempty"`
+	IfLate    string `json:"if_late,omitempty"`
+	// Shows is the anomaly that has broken a guarantee, if that is a lost commit or a divergence.
+	Shows Name `json:"shows,omitempty"`
 	// Node is the one that crashed, or logged a forbidden line.
 	Node string `json:"node,omitempty"`
 	// Identity names a crash, a log line or an assertion by its function and message. It is empty for other violations.

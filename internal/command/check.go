@@ -130,14 +130,14 @@ func (c Command) summarizeChecked(paths []string, runs []reports.Entry, briefs [
 	for _, verdict := range []string{summary.Inconclusive, summary.Fail} {
 		if i := slices.IndexFunc(briefs, func(b summary.Summary) bool { return b.Verdict == verdict }); i >= 0 {
 			s = briefs[i]
-			s.Rows = slices.Insert(slices.Clone(s.Rows), 0, summary.Row{Label: "shown", Text: inputName(paths[i]) + "; -v shows all"})
+			s.Kept = slices.Insert(slices.Clone(s.Kept), 0, summary.Row{Label: "shown", Text: inputName(paths[i]) + "; -v shows all"})
 		}
 	}
-	s.Rows = withDiffering(s.Rows, paths, briefs)
+	s.Kept = withDiffering(s.Kept, paths, briefs)
 	s.Verdict, s.Reason = cmp.Or(s.Verdict, summary.Pass), summary.Reason(entries(runs))
 	s.NotTested = xslices.Distinct(xslices.FlatMap(briefs, func(b summary.Summary) []string { return b.NotTested }))
 	if n := len(runsThatAre(checker.Undecided, runs)); n > 0 && s.Verdict == summary.Fail {
-		s.NotTested = slices.Insert(s.NotTested, 0, reports.Counted(n, "other run")+" could not be decided")
+		s.Keep("not tested", reports.Counted(n, "other run")+" could not be decided")
 	}
 	if lost := xslices.Sum(runs, func(run reports.Entry) int { return run.Result.LostCommits.Certain }); lost > 0 && s.Verdict != summary.Fail {
 		s.Lost = summary.Lost(lost) // A failure keeps the figure of the run whose witness it shows.
@@ -221,14 +221,14 @@ func (c Command) checkFirst(command *cobra.Command, paths []string, s checkSetti
 		brief.Path = summary.Row{}
 		brief.Next = summary.Row{Label: "next", Text: "add --dir DIR to save this result with a report"}
 	}
-	brief.Rows = slices.Concat(differencesRow(differing), brief.Rows)
+	brief.Kept = slices.Concat(differencesRow(differing), brief.Kept)
 	for _, difference := range differing {
 		oneline.Fprintf(details(command), "%s differs from its stored result: %s\n", name, difference)
 	}
 	label := "read"
 	for _, note := range notes {
 		oneline.Fprintf(details(command), "%s\n", note)
-		brief.Add(label, note)
+		brief.Keep(label, note)
 		label = ""
 	}
 	if len(notes) > 0 {

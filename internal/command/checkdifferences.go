@@ -154,7 +154,7 @@ func withDiffering(rows []summary.Row, paths []string, briefs []summary.Summary)
 	isDifference := func(row summary.Row) bool { return row.Label == differsLabel }
 	var differing []string
 	for i, brief := range briefs {
-		if slices.ContainsFunc(brief.Rows, isDifference) {
+		if slices.ContainsFunc(brief.Kept, isDifference) {
 			differing = append(differing, fmt.Sprintf("%s (now %s)", paths[i], brief.Verdict))
 		}
 	}

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/rashomon-io/rashomon/internal/base/github"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/reports"
 )
@@ -46,13 +48,15 @@ func (c *ci) conclude(command *cobra.Command, failed error, runs ...reports.Entr
 // shown beside the change, and all on the job's page.
 func (c *ci) tell(command *cobra.Command, runs []reports.Entry) error {
 	var failed error
-	if os.Getenv("GITHUB_ACTIONS") == "true" {
+	if github.Running() {
 		log := command.OutOrStdout()
 		if outputOf(command).json { // runners read both streams
 			log = outputOf(command).unescaped
 		}
 		reports.Annotations(log, runs...)
-		failed = onJobPage(os.Getenv("GITHUB_STEP_SUMMARY"), runs)
+		var page strings.Builder
+		reports.Markdown(&page, runs...)
+		failed = github.AddToSummary(page.String())
 	}
 	if c.junit == "" {
 		return failed
@@ -62,17 +66,4 @@ func (c *ci) tell(command *cobra.Command, runs []reports.Entry) error {
 		return errors.Join(failed, fmt.Errorf("--junit: %w", err))
 	}
 	return errors.Join(failed, reports.JUnit(file, runs...), file.Close())
-}
-
-// onJobPage appends to what the page shows: other steps may have written, too.
-func onJobPage(path string, runs []reports.Entry) error {
-	if path == "" {
-		return nil
-	}
-	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-	if err != nil {
-		return fmt.Errorf("GITHUB_STEP_SUMMARY: %w", err)
-	}
-	reports.Markdown(file, runs...)
-	return file.Close()
 }

@@ -109,7 +109,7 @@ func (c Command) explain(command *cobra.Command, failed *failedrun.Run, failing 
 	short := worker.InPackage(worker.StartDir, dir)
 	brief := summary.Summary{Verdict: summary.Verdict(failing.AsClaimed), Reason: explanation.String(), Path: summary.PathOf(short), Next: c.next("run", "--replay", short)}
 	brief.Next.Label = "after a fix"
-	brief.Add("similar runs", similar)
+	brief.Keep("similar runs", similar)
 	brief.Show(failing.Run, failing.Violation)
 	result.summarize(brief)
 	if explanation.Unclear != "" {

@@ -94,7 +94,10 @@ func (c Command) checkFix(command *cobra.Command, described spec.Trial, trial ha
 	if len(failing) > 0 {
 		similar := trial
 		similar.Dir = failing[0].Run.Dir
-		c.traceFailure(command, similar, failing[0].Result, 0) // The check has already replayed many such runs.
+		if isTraced(command, similar, failing[0].Result, 0) { // The check has already replayed many such runs.
+			announceBriefly(command, similar, failing[0].Result)
+			c.traceFailure(command, similar)
+		}
 		check.Reconsider(fixcheck.OutcomeIn(similar.Dir, failing[0].Result, "", nil))
 	}
 	if again != nil {
@@ -115,7 +118,7 @@ func (c Command) concludeFixCheck(command *cobra.Command, check fixcheck.Check, 
 		brief = summary.Summary{Path: summary.PathOf(filepath.Join(replay.Run.Dir, failingNeighbourDir))}
 	}
 	brief.Conclude(check, "the recorded violation did not recur", "")
-	brief.Add("advice", c.confirmationAdvice(check, recorded, replay.Run.Manifest.Virtual))
+	brief.Keep("advice", c.confirmationAdvice(check, recorded, replay.Run.Manifest.Virtual))
 	outputOf(command).summarize(brief)
 	switch {
 	case check.Failure != "":
@@ -148,12 +151,18 @@ func (c Command) confirmationAdvice(check fixcheck.Check, recorded string, virtu
 // maxTracedRun is the real time of a run beyond which it is not replayed for its report.
 const maxTracedRun = time.Minute
 
-// traceFailure adds the evidence of a replay to a simulated run with an unexpected violation, and writes its report again.
-func (c Command) traceFailure(command *cobra.Command, trial harness.Trial, result checker.Result, took time.Duration) {
-	if result.AsClaimed != checker.NotAsClaimed || !worker.IsVirtual(trial.World) || took > maxTracedRun || command.Context().Err() != nil {
-		return
-	}
+// isTraced reports whether a run that took so long is replayed for its cause.
+func isTraced(command *cobra.Command, trial harness.Trial, result checker.Result, took time.Duration) bool {
+	return result.AsClaimed == checker.NotAsClaimed && worker.IsVirtual(trial.World) && took <= maxTracedRun && command.Context().Err() == nil
+}
+
+// announceBriefly names a failed run whose verdict depends on the check of a fix.
+func announceBriefly(command *cobra.Command, trial harness.Trial, result checker.Result) {
 	summary.Announce(command.ErrOrStderr(), trial.Target.String(), strings.Join(result.Unexpected(trial.Target.Claim), ", "), trial.Dir)
+}
+
+// traceFailure adds the evidence of a replay to a simulated run with an unexpected violation, and writes its report again.
+func (c Command) traceFailure(command *cobra.Command, trial harness.Trial) {
 	failed, err := c.open(command, trial.Dir, "")
 	if err != nil {
 		return // The run has just been read for its result.

@@ -18,6 +18,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/node/worldrules"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/search/mix"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/spec"
 	"github.com/rashomon-io/rashomon/reports/runreport"
@@ -115,6 +116,7 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	options := hunting.Options{
 		Catalog: f.of.catalog(), For: f.length, Parallel: f.parallel, KeepGoing: f.keepGoing, Shrink: f.shrink, RepeatEvery: f.repeatEvery,
 		Dir: cmp.Or(f.dir, "runs"), Progress: command.ErrOrStderr(), Report: runreport.Write,
+		Announce: func(s summary.Summary) string { return announce(command, s) },
 	}
 	if command.Flags().Changed("seeds") {
 		options.Seeds = f.seeds
@@ -135,7 +137,7 @@ func (f *huntFlags) hunt(command *cobra.Command, args []string) error {
 	found, described := findings{result}, hunting.Describe(result)
 	brief := described.Brief()
 	fmt.Fprint(details(command), described.Text(f.of.Name))
-	for _, row := range brief.Cause {
+	for _, row := range (cause.Statement{Rows: brief.Cause, Advice: brief.Advice}).RowsWithAdvice() {
 		oneline.Fprintf(details(command), "%-14s %s\n", row.Label, row.Text)
 	}
 	path := result.Page

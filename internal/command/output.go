@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/fatih/color"
 	"github.com/spf13/cobra"
@@ -29,6 +30,8 @@ type output struct {
 	// brief replaces the verdict line, if short is set. Its verdict counts only if the exit code is 0,
 	// with which shrink and explain end although the run fails.
 	brief *summary.Summary
+	// announced is the head of the summary, if that has been printed already.
+	announced string
 	// unescaped is standard error without the escaping of commands for CI runners.
 	unescaped io.Writer
 }
@@ -36,6 +39,28 @@ type output struct {
 // summarize records a summary, and its reason for the verdict line.
 func (o *output) summarize(s summary.Summary) {
 	o.brief, o.reason = &s, s.Reason
+}
+
+// announce prints the verdict and the witness of a failure whose summary has to wait for its cause, and returns them. If the
+// command prints no summary, it writes one line to standard error instead.
+func announce(command *cobra.Command, s summary.Summary) string {
+	o := outputOf(command)
+	if !o.short {
+		oneline.Fprintf(command.ErrOrStderr(), "%s: %s; see %s\n", s.Verdict, s.Reason, s.Path.Text)
+		return ""
+	}
+	o.announced = s.Head()
+	fmt.Fprintln(command.OutOrStdout(), colored(command.OutOrStdout(), s.Verdict, o.announced))
+	return o.announced
+}
+
+// colored colors the verdict with which a text begins, if it goes to a terminal that shows colors.
+func colored(out io.Writer, verdict, text string) string {
+	rest, found := strings.CutPrefix(text, verdict+":")
+	if !found || out != io.Writer(os.Stdout) { // Package color knows what that is.
+		return text
+	}
+	return color.New(verdictColours[verdict], color.Bold).Sprint(verdict) + ":" + rest
 }
 
 // details returns the writer for what only --verbose prints.
@@ -142,6 +167,9 @@ func (o *output) finish(stdout, stderr io.Writer, code int, failure error) error
 			o.brief = &summary.Summary{Reason: reason}
 		}
 		o.brief.Verdict = word
+		if word == summary.Fail {
+			o.brief.Announced = o.announced
+		}
 		if failure != nil {
 			o.brief.Reason = reason
 		}
@@ -149,10 +177,7 @@ func (o *output) finish(stdout, stderr io.Writer, code int, failure error) error
 		if isRedirected(text) {
 			brief = o.brief.ForPipe()
 		}
-		if text == io.Writer(os.Stdout) { // Package color knows whether that shows colours.
-			brief = color.New(verdictColours[word], color.Bold).Sprint(word) + brief[len(word):]
-		}
-		fmt.Fprintln(text, brief)
+		fmt.Fprintln(text, colored(text, word, brief))
 	case reason != "":
 		fmt.Fprintf(text, "\n%s: %s\n", word, reports.Clean(reason, maxReason))
 	}

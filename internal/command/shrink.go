@@ -103,22 +103,22 @@ func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 		return ErrUndecided
 	}
 	out, brief := details(command), summary.Of(result.Run, result.Check)
-	brief.Rows, brief.Next = nil, s.of.next("run", "--replay", result.Run.Dir)
+	brief.Rows, brief.Kept, brief.Next = nil, nil, s.of.next("run", "--replay", result.Run.Dir)
 	brief.Reason = fmt.Sprintf("the violation (%s) still occurs with %s", name, result.To)
 	if brief.Verdict == summary.Fail {
 		brief.Show(result.Run, result.Violation)
 	} else {
 		brief.Reason += "; the claim allows it"
 	}
-	brief.Add("shrunk from", fmt.Sprintf("%s, in %s", result.From, attempts))
-	brief.Add("reproduced", result.Recurrence())
-	brief.Add("advice", shrinkAdvice(result))
+	brief.Keep("shrunk from", fmt.Sprintf("%s, in %s", result.From, attempts))
+	brief.Keep("reproduced", result.Recurrence())
+	brief.Keep("advice", shrinkAdvice(result))
 	reports.Text(out, result.Run, result.Check)
 	fmt.Fprintf(out, "\nshrunk from    %s\nto             %s, in %s\nreproduced     %s\n", result.From, result.To, attempts, result.Recurrence())
 	if result.Run.Manifest.Virtual {
 		similar := s.of.similarRuns(command, result.Run.Dir, shrunk.Similar)
 		oneline.Fprintf(out, "similar runs   %s\n", similar)
-		brief.Add("similar runs", similar)
+		brief.Keep("similar runs", similar)
 		brief.Next = s.of.next("explain", result.Run.Dir)
 	}
 	fmt.Fprint(out, shrinkAdvice(result))
@@ -132,7 +132,7 @@ func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 		}
 		test := summary.Row{Label: "test", Text: testDir(result.Run) + " (" + advice + ")"}
 		oneline.Fprintf(out, "test           %s\n", test.Text)
-		brief.Rows = slices.Insert(brief.Rows, 0, test)
+		brief.Kept = slices.Insert(brief.Kept, 0, test)
 		document.TestDir = testDir(result.Run)
 	}
 	output.summarize(brief)

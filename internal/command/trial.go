@@ -311,8 +311,13 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 			if err != nil && result.Verdict == "" {
 				return trialError(err)
 			}
-			if foreground.Repeats() {
-				c.traceFailure(command, trial, result, time.Since(began))
+			if foreground.Repeats() && isTraced(command, trial, result, time.Since(began)) {
+				if confirms {
+					announceBriefly(command, trial, result)
+				} else {
+					announce(command, summary.Of(run, result))
+				}
+				c.traceFailure(command, trial)
 			}
 			reports.Text(details(command), run, result)
 			out := outputOf(command)
@@ -330,7 +335,7 @@ recur, similar runs follow until they confirm the fix or one of them fails.`,
 				return failureError{err}
 			}
 			if borrowed := checked.Replay != described.Replay; borrowed && check.Failure == "" && !check.Passed() {
-				out.brief.Add("shrunk run", check.String()) // An undecided check of another run leaves the replay's verdict.
+				out.brief.Keep("shrunk run", check.String()) // An undecided check of another run leaves the replay's verdict.
 				return conclude([]reports.Entry{replay})
 			}
 			return c.concludeFixCheck(command, check, replayed.Dir, replay, failing)

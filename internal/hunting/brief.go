@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
 )
 
@@ -36,11 +37,12 @@ func (d Description) brief(knownFindings string) summary.Summary {
 	if r.NotRunDir != "" {
 		s.Path = summary.Row{Label: "logs", Text: filepath.Join(r.NotRunDir, history.LogsDir)}
 	}
+	s.Announced = r.announced
 	if len(r.Findings) > 0 {
 		s.NameHeld(r.Promises)
 	}
 	if d.nondeterminism != "" {
-		s.Add("note", d.nondeterminism)
+		s.Keep("note", d.nondeterminism)
 	}
 	switch s.Verdict {
 	case summary.Fail:
@@ -64,18 +66,18 @@ func (d Description) addFailure(s *summary.Summary, knownFindings string) {
 		if other.Expected {
 			continue
 		}
-		s.Add("also found", cmp.Or(other.ID, other.Title())+"; see "+relative(other.Dir))
+		s.Keep("also found", cmp.Or(other.ID, other.Title())+"; see "+relative(other.Dir))
 		if other.unfinished != "" {
 			s.Add("not finished", "for that finding, "+other.unfinished)
 		}
 	}
 	if unsaved := d.result.unsaved; len(unsaved) > 0 {
-		s.Add("also seen", plural.And(unsaved)+", which no saved run shows")
+		s.Keep("also seen", plural.And(unsaved)+", which no saved run shows")
 	}
 	d.addTested(s, fmt.Sprintf("found in %d of ", d.findings[0].Seeds))
 	s.AddFrequent("could not run", "trial", d.result.NotRun)
 	if s.Finding != "" {
-		s.Add("advice", "to look for other bugs first, add the finding to "+knownFindings)
+		s.Add("other bugs", "to look for other bugs first, add the finding to "+knownFindings)
 	}
 }
 
@@ -110,17 +112,12 @@ func (d Description) addTested(s *summary.Summary, prefix string) {
 	}
 }
 
-// show makes the finding the summary's witness. It prefers the shrunk run.
+// show makes the finding the summary's witness. It prefers the shrunk run, unless the first one has been announced.
 func (f Finding) show(s *summary.Summary) {
 	s.Lost = "" // The figure beside a witness is that of its run.
-	if f.shrunk != nil {
+	if f.shrunk != nil && s.Announced == "" {
 		s.Lost = lostIn(f.shrunk.Check)
 		s.Show(f.shrunk.Run, f.shrunk.Violation)
-		if f.shrunk.From == f.shrunk.To {
-			s.Add("not shrunk", "no smaller run was found in time, so the report shows a whole replay; rashomon shrink tries for longer")
-		} else {
-			s.Add("shrunk", fmt.Sprintf("from %v to %v; recurred %s", f.shrunk.From, f.shrunk.To, f.shrunk.Recurrence()))
-		}
 	} else if f.Violation.Anomaly == trialloop.TestFailed {
 		s.Sentence = f.Violation.Sentence
 	} else if run, result, _ := readRun(f.Dir); run != nil {
@@ -129,11 +126,14 @@ func (f Finding) show(s *summary.Summary) {
 	} else { // A panic has ended the run before it had a history.
 		s.Show(&history.Run{Dir: f.Dir}, f.Violation)
 	}
+	if f.shrunk != nil {
+		f.addShrunk(s)
+	}
 	if stack := panicStack(f.Dir); stack != nil {
 		s.Witness = stack
 	}
 	if f.Explanation != nil {
-		s.Add("explanation", f.Explanation.String()+"; see "+filepath.Join(relative(f.Dir), history.ReportFile))
+		s.Keep("explanation", f.Explanation.String()+"; see "+filepath.Join(relative(f.Dir), history.ReportFile))
 	}
 	if f.unfinished != "" {
 		s.Add("not finished", f.unfinished+"; rashomon shrink goes on")
@@ -142,6 +142,21 @@ func (f Finding) show(s *summary.Summary) {
 		s.Add("similar runs", f.similar.Best().String()+" fail")
 	}
 	s.Path = summary.PathOf(cmp.Or(f.ShrunkDir, f.Dir))
+}
+
+// addShrunk says what shrinking has gained. Below the witness of the first run, that is the cause if only it has found one.
+func (f Finding) addShrunk(s *summary.Summary) {
+	if f.shrunk.From == f.shrunk.To {
+		s.Add("not shrunk", "no smaller run was found in time, so the report shows a whole replay; rashomon shrink tries for longer")
+	} else {
+		s.Add("shrunk", fmt.Sprintf("from %v to %v; recurred %s", f.shrunk.From, f.shrunk.To, f.shrunk.Recurrence()))
+	}
+	first, traced := cause.Read(f.Dir).Find(f.Violation)
+	if s.Announced != "" && (!traced || first.Undecided > 0) {
+		s.Explain(f.shrunk.Run, f.shrunk.Violation)
+		s.Cause = slices.Insert(s.Cause, 0, summary.Row{Label: "shrunk", Text: "to a run with other times, which the report shows:"})
+	}
+	s.Finding = cmp.Or(f.ID, s.Finding)
 }
 
 // readRun returns the run also if only its result cannot be read.

@@ -167,11 +167,16 @@ func (c *checkCall) run(ctx context.Context) (Result, error) {
 			return result, err
 		}
 		s.options.Shrink = shrink
-		s.examine(ctx, result.Findings)
+		mayConfirm := requested.Replay != "" && shrink == 0
+		if mayConfirm {
+			s.examine(ctx, result.Findings)
+		} else {
+			s.announceAndExamine(ctx, &result)
+		}
 		if shrink > 0 {
 			c.saveFindings(result.Findings)
 		}
-		if requested.Replay != "" && shrink == 0 {
+		if mayConfirm {
 			if result, checked, err := c.confirmRequested(ctx, s, requested, result); checked || err != nil {
 				return result, err
 			}
@@ -258,6 +263,7 @@ func (c *checkCall) newSearch(ctx context.Context) (*search, error) {
 	s := newSearch(options, binary, mix.NewConfig(c.options.Catalog, fixed, c.trial, binary.Repeats))
 	s.config.KeepTrial, s.workload = true, resolved.Workload.Name()
 	s.relay = c.relay
+	s.options.Announce = c.announce
 	s.choosesSeeds = c.options.Seeds == 0 && c.options.For == 0
 	if c.options.Progress == nil && !testing.Verbose() {
 		s.urgent = os.Stdout
@@ -322,17 +328,6 @@ func (c *checkCall) report(ctx context.Context, s *search, result Result) {
 		c.removeRuns(s, &result)
 	}
 	c.print(ctx, brief)
-}
-
-// print logs a summary, and fails the test unless it is a pass.
-func (c *checkCall) print(ctx context.Context, brief summary.Summary) {
-	c.t.Helper()
-	gotest.PrintIfInterrupted(ctx, c.t, brief.String())
-	if brief.Verdict == summary.Pass {
-		c.t.Logf("%s", brief.ForTest())
-	} else {
-		c.t.Error(brief.ForTest())
-	}
 }
 
 // removeRuns deletes the runs that a passing hunt saved for expected findings, unless the user chose

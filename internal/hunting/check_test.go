@@ -59,7 +59,12 @@ func userModule(t *testing.T) (dir string, run func(command string, wantPass boo
 
 func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 	dir, run := userModule(t)
-	output := run("STORE_BUG=nosync go test -run TestStore", false, "FAIL: store has ", "shrunk ", " s  ok\n")
+	output := run("STORE_BUG=nosync go test -run TestStore", false, "FAIL: store has ", "-shrunk", " s  ok\n")
+	failure := output[strings.Index(output, "FAIL: store has "):strings.Index(output, "\nFAIL\n")]
+	const linesOfTesting = 2 // which name the test and its subtest
+	if strings.Count(failure, "\n") >= 20+linesOfTesting || strings.Count(failure, "FAIL: store") > 1 {
+		t.Errorf("the failure is too long, or repeats itself:\n%s", failure)
+	}
 	saved, _ := filepath.Glob(filepath.Join(dir, "testdata/rashomon/TestStore/*/*", seedFile))
 	if len(saved) == 0 {
 		t.Fatalf("no failure was saved:\n%s", output)
@@ -68,24 +73,32 @@ func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 	if strings.Contains(reproduce, "-ldflags") {
 		t.Errorf("the reproduce command has the linker flags of the rebuilt worker: %s", reproduce)
 	}
-	run("STORE_BUG=nosync "+reproduce, false, "FAIL: store has ", "found in 1 of 1 trial")
+	run("STORE_BUG=nosync "+reproduce+" -v", false, "FAIL: store has ", "found in 1 of 1 trial")
 	if len(reproduce) > 80 {
 		t.Errorf("the reproduce command does not fit on a line: %s", reproduce)
 	}
 	run("go test -run TestStore -rashomon.trial=0", false, "has no saved failure with the ID")
-	announced := regexp.MustCompile(`(?m)^store: FAIL \(.*\); see (.*)/report.html$`).FindStringSubmatch(output)
-	if announced == nil {
-		t.Fatalf("the verdict was not printed before shrinking:\n%s", output)
+	if strings.Index(output, " s  ok\n") > strings.Index(output, "examining 1 finding") {
+		t.Fatalf("the witness was not printed before shrinking:\n%s", output)
 	}
-	manifest, err := history.ReadManifest(announced[1])
+	manifest, err := history.ReadManifest(regexp.MustCompile(`(?m)^ +report +(.*)-shrunk.*$`).FindStringSubmatch(output)[1])
 	if err != nil {
 		t.Fatal(err)
 	}
 	reproduce = manifest.Command
-	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"1ms",`, 1), false, "found in 1 of 1 trial", "shrunk ", "saved in")
+	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"1ms",`, 1)+" -v", false, "found in 1 of 1 trial", "shrunk ", "saved in")
 	run("STORE_BUG=nosync "+strings.Replace(reproduce, "{", `{"shrink":"soon",`, 1), false, "must be a duration")
 	run("STORE_BUG=nosync go test -run TestStore", false, "store still has a saved failure")
-	run("go test -v -run TestStore", true, "did not recur", "PASS: no violations found in 20 trials")
+	run("go test -v -run TestStore", true, "did not recur", "similar runs failed", "fixed.json (commit it", "PASS: no violations found in 20 trials")
+	if again := run("go test -v -run TestStore -rashomon.seeds 2", true, "did not recur"); strings.Contains(again, "similar runs") {
+		t.Errorf("the fix was confirmed again:\n%s", again)
+	}
+	page := filepath.Join(dir, "summary.md")
+	run("GITHUB_ACTIONS=true GITHUB_STEP_SUMMARY="+page+" STORE_BUG=nosync go test -run TestStore", false, "\n::error title=TestStore/one_node_(default)%3A FAIL::FAIL: store still has")
+	run("cat "+page, true, "### TestStore/one", "    FAIL: store still has a saved failure")
+	if _, err := os.Stat(filepath.Join(filepath.Dir(saved[0]), "fixed.json")); err == nil {
+		t.Error("a failure that has recurred still counts as fixed")
+	}
 
 	if err := os.WriteFile(saved[0], []byte("{"), 0o666); err != nil {
 		t.Fatal(err)

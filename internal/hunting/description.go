@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/frequency"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
@@ -79,7 +80,7 @@ func Describe(r Result) Description {
 		d.lost += ", in " + plural.Count(r.lossySeeds, "seed") + " together"
 	}
 	d.violations.add("allowed by the claim", strings.Join(counted(r.Allowed, "seed"), ", "))
-	d.violations.add("data loss", d.lost)
+	d.violations.add(summary.LostLabel, d.lost)
 	if len(r.Unexpected) > 1 {
 		d.violations.add("unexpected", strings.Join(r.Unexpected, ", "))
 	}
@@ -99,7 +100,7 @@ func Describe(r Result) Description {
 	return d
 }
 
-// lostIn describes the data loss of one run, or returns "".
+// lostIn describes the lost commits of one run, or returns "".
 func lostIn(result checker.Result) string {
 	if result.LostCommits.Certain == 0 {
 		return ""
@@ -121,6 +122,7 @@ func (r Result) reason() string {
 	case r.Conformance() == checker.NotAsClaimed:
 		var found summary.Unexpected
 		found.Add(r.Target, r.Unexpected...)
+		found.Merge(r.Target, xslices.Map(r.Findings, func(f Finding) anomaly.Violation { return f.Violation })...)
 		return found.String()
 	case r.Interrupted:
 		return "interrupted after " + count + " without an unexpected violation"

@@ -25,9 +25,21 @@ const (
 
 // examine finds the cause of each unexpected finding, and shrinks and explains its run if the options allow time for that.
 // The findings share one budget, of which each gets an equal part of what the earlier ones have left.
-func (s *search) examine(ctx context.Context, all []Finding) { s.examineWithin(ctx, all, examineTime) }
+func (s *search) examine(ctx context.Context, all []Finding) {
+	s.examineWithin(ctx, all, examineTime, nil)
+}
 
-func (s *search) examineWithin(ctx context.Context, all []Finding, shared time.Duration) {
+// announceAndExamine is like examine, but first prints the verdict and the witness if that takes a while.
+func (s *search) announceAndExamine(ctx context.Context, result *Result) {
+	if s.options.Announce == nil {
+		s.examine(ctx, result.Findings)
+		return
+	}
+	s.examineWithin(ctx, result.Findings, examineTime, func() { result.announced = s.options.Announce(Describe(*result).Brief()) })
+}
+
+// examineWithin calls announce before any replay. If that is nil, it prints only where the first finding's report is.
+func (s *search) examineWithin(ctx context.Context, all []Finding, shared time.Duration, announce func()) {
 	findings := xslices.FilterMap(xslices.Indices[int](len(all)), func(i int) (*Finding, bool) {
 		return &all[i], !all[i].Expected && all[i].Checked
 	})
@@ -36,7 +48,9 @@ func (s *search) examineWithin(ctx context.Context, all []Finding, shared time.D
 	}
 	budget := shared + time.Duration(len(findings))*(max(s.options.Shrink, 0)+max(s.options.Explain, 0))
 	if s.workers.Binary.Repeats || s.options.Shrink > 0 {
-		if !s.options.KeepGoing {
+		if announce != nil {
+			announce()
+		} else if !s.options.KeepGoing {
 			s.announce(findings[0].Example)
 		}
 		oneline.Fprintf(s.urgent, "examining %s for at most %v\n", plural.Count(len(findings), "finding"), budget)

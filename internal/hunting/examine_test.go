@@ -26,13 +26,13 @@ func TestFindingsShareOneBudgetAndSayWhatItSkipped(t *testing.T) {
 		options: Options{KeepGoing: true, Shrink: 1, Progress: &printed}, urgent: &printed,
 		workers: &trialloop.Workers{Binary: pool.Binary{Path: "must not run", Repeats: true}, Virtual: true},
 	}
-	s.examineWithin(t.Context(), findings, -2) // which cancels out the time for shrinking
+	s.examineWithin(t.Context(), findings, -2, nil) // which cancels out the time for shrinking
 
 	if got, want := printed.String(), "examining 2 findings for at most 0s\n"; got != want {
 		t.Errorf("printed %q, want %q", got, want)
 	}
 	for _, finding := range findings {
-		var brief summary.Summary
+		brief := summary.Summary{Verbose: true}
 		finding.show(&brief)
 		const want = "not finished the search for the cause and shrinking, because the 0s after the hunt were used up"
 		if text := strings.Join(strings.Fields(brief.String()), " "); !strings.Contains(text, want) {

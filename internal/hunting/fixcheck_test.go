@@ -12,7 +12,7 @@ import (
 func TestCheckRunsTheNeighboursOfASavedFailure(t *testing.T) {
 	testtier.Nightly(t, "repeats with a Go function what package failedrun tests with a package")
 	dir, run := userModule(t)
-	run("STORE_BUG=nosync go test -run TestStore", false, "similar runs")
+	run("STORE_BUG=nosync go test -v -run TestStore", false, "similar runs")
 	saved, _ := filepath.Glob(filepath.Join(dir, "testdata/rashomon/TestStore/*/*/neighbours.json"))
 	if len(saved) != 1 {
 		t.Fatalf("the saved neighbours are %q", saved)
@@ -29,6 +29,7 @@ func TestCheckRunsTheNeighboursOfASavedFailure(t *testing.T) {
 	}
 	run("STORE_BUG=nosync go test -run TestStore", false, "did not recur, but it is not fixed", "FAIL: the saved failure ")
 	run("go test -v -run TestStore -rashomon.seeds 2", true, "the fix is confirmed: similar runs failed in 10 of 10 before, 0 of ")
+	run("find testdata -name fixed.json -delete", true)
 
 	if err := os.WriteFile(saved[0], []byte(`{"version": 1, "seed": 1, "replayed": {"failed": 1, "runs": 2}}`), 0o600); err != nil {
 		t.Fatal(err)

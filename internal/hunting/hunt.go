@@ -16,6 +16,7 @@ import (
 	"github.com/rashomon-io/rashomon/harness/cluster/process"
 	"github.com/rashomon-io/rashomon/internal/base/live"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
+	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/search/mix"
 	"github.com/rashomon-io/rashomon/internal/worker"
 	"github.com/rashomon-io/rashomon/internal/worker/pool"
@@ -43,6 +44,8 @@ type Options struct {
 	Dir string
 	// Progress receives a line now and then. It may be nil.
 	Progress io.Writer
+	// Announce, if not nil, prints the [summary.Summary.Head] of a failure before its cause is looked for, and returns it.
+	Announce func(summary.Summary) string
 	// Report, if not nil, is called with the directory of each saved run, as in [harness.Trial].
 	// The hunt then also writes its own page in Dir, where hunt.html links to the latest.
 	Report func(dir string) error

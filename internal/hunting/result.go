@@ -81,7 +81,8 @@ type Result struct {
 	saved    []string      // the directories of all runs, if the search saves them all
 	unsaved  []string      // those of Unexpected that no saved run shows, each with a seed
 
-	advice map[checker.Conformance][]summary.Row // for the author of a rashomontest.System, by the seeds' verdict
+	announced string                                // the head of its summary, if that has been printed
+	advice    map[checker.Conformance][]summary.Row // for the author of a rashomontest.System, by the seeds' verdict
 }
 
 // A Finding is a group of violations that probably have one cause: they show the same anomaly, or

@@ -17,6 +17,7 @@ import (
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/fileversion"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/diagnose/failedrun"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
@@ -134,7 +135,15 @@ func (c *checkCall) replayInItsWorld(ctx context.Context, s *search, saved *fail
 // replayOne replays the saved failure in dir, and fails the test unless the bug is gone.
 func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.Run, dir string) (_ Result, failed bool, _ error) {
 	c.t.Helper()
-	result, err := s.runEach(ctx, saved.Replays())
+	fixed, err := saved.IsFixed()
+	if err != nil {
+		return Result{}, false, fmt.Errorf("cannot tell whether the saved failure %s is fixed; restore or delete this file: %w", relative(dir), err)
+	}
+	replays := saved.Replays()
+	if fixed && !s.workers.Virtual {
+		replays = replays[:1]
+	}
+	result, err := s.runEach(ctx, replays)
 	if err != nil {
 		return result, false, err
 	}
@@ -144,8 +153,9 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 	}
 	switch {
 	case failsOtherwise(saved, result):
-		return c.confirm(ctx, s, saved, spec.Trial{}, "the saved failure "+relative(dir), result)
+		return c.confirmSaved(ctx, s, saved, result)
 	case result.Conformance() == checker.NotAsClaimed:
+		saved.Warn("withdraw the fix of", failedrun.MarkUnfixed(dir))
 		result.Findings[0].SavedDir = dir
 		if !saved.Similar.Sufficient() && s.workers.Virtual { // while the bug is there to be counted
 			saved.Warn("count the similar runs of", saved.Count(checkShrink/2, checkShrink))
@@ -168,7 +178,29 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 		c.t.Logf("the saved failure %s shows a known finding", relative(dir))
 		return result, false, nil
 	}
-	return c.confirm(ctx, s, saved, spec.Trial{}, "the saved failure "+relative(dir), result)
+	if fixed {
+		c.t.Logf("the saved failure %s did not recur", relative(dir))
+		return result, false, nil
+	}
+	return c.confirmSaved(ctx, s, saved, result)
+}
+
+// confirmSaved confirms the fix of a saved failure, and records that for later tests.
+func (c *checkCall) confirmSaved(ctx context.Context, s *search, saved *failedrun.Run, replayed Result) (_ Result, failed bool, _ error) {
+	c.t.Helper()
+	result, check, brief, err := c.confirm(ctx, s, saved, spec.Trial{}, "the saved failure "+relative(saved.Dir), replayed)
+	if err != nil {
+		return result, false, err
+	}
+	if check.Passed() && ctx.Err() == nil {
+		if err := saved.MarkFixed(check); err != nil {
+			brief.Add("not recorded", "the next test confirms the fix again: "+oneline.Error(err))
+		} else {
+			brief.Add("recorded in", filepath.Join(relative(saved.Dir), failedrun.FixedFile)+" (commit it, so that later tests only replay the failure)")
+		}
+	}
+	c.print(ctx, brief)
+	return result, !check.Passed(), nil
 }
 
 // failuresOf returns the outcomes of the replays that have failed.
@@ -212,28 +244,32 @@ func (c *checkCall) confirmRequested(ctx context.Context, s *search, requested s
 	default:
 		c.removeRuns(s, &replayed)
 	}
-	result, _, err := c.confirm(ctx, s, run, requested, "the failure in "+relative(run.Dir), replayed)
+	result, _, brief, err := c.confirm(ctx, s, run, requested, "the failure in "+relative(run.Dir), replayed)
+	if err == nil {
+		c.print(ctx, brief)
+	}
 	return result, true, err // The replay of a shrunk run is often too small to be a pass by itself.
 }
 
-// confirm runs the similar runs of a failure that has not recurred, and fails the test unless they pass. If one fails, it
-// runs that again in order to save it, and returns its result instead of the replay's.
-func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, requested spec.Trial, name string, result Result) (_ Result, failed bool, _ error) {
+// confirm runs the similar runs of a failure that has not recurred. If one fails, it runs that again in order to save it,
+// and returns its result instead of the replay's.
+func (c *checkCall) confirm(
+	ctx context.Context, s *search, run *failedrun.Run, requested spec.Trial, name string, result Result,
+) (_ Result, check fixcheck.Check, brief summary.Summary, err error) {
 	c.t.Helper()
 	var failing spec.Trial
 	keep := func(t spec.Trial, _ pool.Outcome) { failing = t }
-	check, err := run.Confirm(spec.Trial{Replay: run.Dir}.Or(requested), run.Similar.Best().TestRuns(), history.Never, keep, failuresOf(result)...)
+	check, err = run.Confirm(spec.Trial{Replay: run.Dir}.Or(requested), run.Similar.Best().TestRuns(), history.Never, keep, failuresOf(result)...)
 	if err == nil && check.Failure != "" && !check.ShowsReplay() {
 		result, err = s.runEach(ctx, []spec.Trial{failing})
 	}
 	switch {
 	case err != nil:
-		return result, false, err
+		return result, check, brief, err
 	case check.Interrupted && check.Failure == "" && !check.Passed():
 		result.Interrupted = true
-		return result, false, fmt.Errorf("the replay of %s passed, but a fix is not confirmed: %s (%s)", relative(run.Dir), whyInterrupted(ctx), check.Progress())
+		return result, check, brief, fmt.Errorf("the replay of %s passed, but a fix is not confirmed: %s (%s)", relative(run.Dir), whyInterrupted(ctx), check.Progress())
 	}
-	var brief summary.Summary
 	if result.Conformance() == checker.NotAsClaimed { // A similar run may not fail twice.
 		if !check.ShowsReplay() { // which has been examined
 			s.options.Shrink = 0
@@ -243,6 +279,5 @@ func (c *checkCall) confirm(ctx context.Context, s *search, run *failedrun.Run, 
 		brief = c.summarize(ctx, result)
 	}
 	brief.Conclude(check, name+" did not recur", relative(run.Dir))
-	c.print(ctx, brief)
-	return result, !check.Passed(), nil
+	return result, check, brief, nil
 }

@@ -103,7 +103,7 @@ func (s *search) run(ctx context.Context) (Result, error) {
 		result.skipped = append(result.skipped, "deletes, because the client only inherits that method from an embedded value")
 	}
 	if err == nil {
-		s.examine(ctx, result.Findings)
+		s.announceAndExamine(ctx, &result)
 	}
 	result.Interrupted = ctx.Err() != nil
 	if err == nil {
@@ -217,7 +217,7 @@ func (s *search) conclude(ctx context.Context, totals *tally, err error) (Result
 	result := totals.result()
 	result.Interrupted = ctx.Err() != nil
 	if err == nil {
-		s.examine(ctx, result.Findings)
+		s.announceAndExamine(ctx, &result)
 	}
 	return result, err
 }

@@ -139,7 +139,7 @@ func (t *tally) add(run trialloop.Run) (news string, err error) {
 		t.addAllowed(run.Result, unexpected)
 		t.addElections(run)
 		verdict := run.Result.AsClaimed
-		t.advice[verdict] = xslices.Distinct(append(t.advice[verdict], systemtest.Advice(manifest.Claim, run.Result)...))
+		t.advice[verdict] = xslices.Distinct(append(t.advice[verdict], systemtest.Advice(run.Result)...))
 	}
 	t.addUnexpected(run.Trial.Seed, unexpected)
 	seed.Verdict, seed.Outcome = outcomeOf(run.Result, violations, violated)

@@ -90,7 +90,7 @@ func TestViolationWithoutASavedRunGetsItsSeed(t *testing.T) {
 		"":                    violating(5*time.Second, anomaly.LostCommit),
 	} {
 		result := resultOf(t, recorded(t, 7, "kill", both, nil), recorded(t, 8, "kill", other, nil))
-		row := xslices.Find(Describe(result).Brief().Rows, func(row summary.Row) bool { return row.Label == "also seen" })
+		row := xslices.Find(Describe(result).Brief().Kept, func(row summary.Row) bool { return row.Label == "also seen" })
 		if got := strings.TrimSuffix(row.Text, ", which no saved run shows"); got != want {
 			t.Errorf("got %q, want %q", row.Text, want)
 		}
@@ -201,7 +201,7 @@ func TestAllowedDataLossIsNamed(t *testing.T) {
 	stale, lost := violating(time.Second, anomaly.StaleRead), violating(time.Second, anomaly.StaleRead, anomaly.Disorder, anomaly.LostCommit)
 	stale.AsClaimed, lost.AsClaimed, lost.LostCommits = checker.AsClaimed, checker.AsClaimed, counts.Bounds{Certain: 257, Possible: 300}
 	result := resultOf(t, recorded(t, 1, "kill", stale, nil), recorded(t, 2, "kill", stale, nil), recorded(t, 3, "kill", lost, nil))
-	const want = "allowed by the claim: stale read (3 seeds), disorder (1 seed), lost commit (1 seed)\ndata loss: at least 257 acknowledged updates\n"
+	const want = "allowed by the claim: stale read (3 seeds), disorder (1 seed), lost commit (1 seed)\nlost commits: at least 257 acknowledged updates\n"
 	if summary := result.Summary(); !strings.Contains(summary, want) {
 		t.Error(summary)
 	}

@@ -8,16 +8,12 @@ import (
 	"github.com/rashomon-io/rashomon/internal/analysis/marks"
 )
 
-const (
-	needsPOSIX = " This may need the POSIX rule for file names: an earlier power loss undid a change that ext4 would have kept," +
-		" because its directory was not synced."
-	ext4Suffices = " ext4's rule for file names suffices for this: no earlier power loss undid a change that ext4 would have kept."
-)
+const needsPOSIX = " This may need the POSIX rule for file names: an earlier power loss undid a change that ext4 would have kept," +
+	" because its directory was not synced."
 
-// NameRule returns a sentence, with a leading space, that says which rule for the durability of names a
-// violation at the given time needs. It is empty if no earlier power loss applied the POSIX rule.
-func NameRule(run *history.Run, at time.Duration) string {
-	var sentence string
+// nameRule returns a sentence, with a leading space, if a violation at the given time may need the POSIX rule for the
+// durability of names.
+func nameRule(run *history.Run, at time.Duration) string {
 	unmeasured := map[int]bool{} // the power losses so far by number, and whether they have the mode posix
 	for _, e := range run.Events {
 		if e.Type == history.Inject && marks.RowOf(e.Of()).LosesUnsyncedData && e.Time <= at {
@@ -27,14 +23,12 @@ func NameRule(run *history.Run, at time.Duration) string {
 		if isEarlierRestart && (crash{}).powerLoss(e.Mode, e.Activity).dropsNames {
 			return needsPOSIX
 		}
-		posix, found := unmeasured[e.Fault]
+		_, found := unmeasured[e.Fault]
 		if !found || e.Type != history.Heal || e.Activity == nil || len(e.Activity.Counts) == 0 {
 			continue
 		}
 		if e.Activity.Counts[history.CommittedNamesLost] > 0 {
 			return needsPOSIX
-		} else if posix {
-			sentence = ext4Suffices
 		}
 		delete(unmeasured, e.Fault)
 	}
@@ -43,5 +37,5 @@ func NameRule(run *history.Run, at time.Duration) string {
 			return needsPOSIX
 		}
 	}
-	return sentence
+	return ""
 }

@@ -63,21 +63,36 @@ func anyDamaged(run *history.Run) bool {
 	return slices.ContainsFunc(run.Nodes(), func(node string) bool { return damagedBy(run, node, run.PhaseBegins(history.Final)) })
 }
 
-// FinalNote returns sentences, each with a leading space, that say what preceded a violation in the
-// final reads: a restart of the cluster, or a wait that reached the settle timeout, for which it calls advice.
-func FinalNote(run *history.Run, v anomaly.Violation, advice func(v anomaly.Violation, waited time.Duration) string) (note string) {
-	mayBeLate, final := policy.Of(run.Manifest.Claim).MayBeLate(), run.PhaseBegins(history.Final)
-	for _, e := range slices.Backward(run.Events) {
-		switch {
-		case v.At() < max(final, e.Time) || v.Anomaly == anomaly.NoRecovery:
-		case e.Type == history.Restart && e.Reason == "" && v.Anomaly != anomaly.LogPattern && v.Anomaly != anomaly.AssertionFailed:
-			note += fmt.Sprintf(" All nodes%s had %s and restarted at %s, to check what they had stored.", exceptSpared(run), howEnded(e, "been killed"), timespan.InSeconds(e.Time-e.Took))
-			if v.Anomaly == anomaly.LostCommit && run.Manifest.LeaderOnly {
-				note += " If the update is still in their logs, the new leader serves reads before it has committed those."
-			}
-		case e.Phase == history.Settling && e.Detail != "" && mayBeLate && len(v.Witness) > 0:
-			note += advice(v, final-e.Time)
+// restartNote returns sentences, each with a leading space, if a violation in the final reads followed a restart of the cluster.
+func restartNote(run *history.Run, v anomaly.Violation) (note string) {
+	if v.Anomaly == anomaly.LogPattern || v.Anomaly == anomaly.AssertionFailed {
+		return ""
+	}
+	for _, e := range eventsOf(run, history.Restart) {
+		if e.Reason != "" || !followsInFinalReads(run, v, e) {
+			continue
+		}
+		note += fmt.Sprintf(" All nodes%s had %s and restarted at %s, to check what they had stored.", exceptSpared(run), howEnded(e, "been killed"), timespan.InSeconds(e.Time-e.Took))
+		if v.Anomaly == anomaly.LostCommit && run.Manifest.LeaderOnly {
+			note += " If the update is still in their logs, the new leader serves reads before it has committed those."
 		}
 	}
 	return note
+}
+
+// settleWait returns how long the harness waited for late updates before the final reads of a violation, if that was in vain.
+func settleWait(run *history.Run, v anomaly.Violation) (waited time.Duration, gaveUp bool) {
+	if len(v.Witness) == 0 || !policy.Of(run.Manifest.Claim).MayBeLate() {
+		return 0, false
+	}
+	for _, e := range run.Events {
+		if e.Phase == history.Settling && e.Detail != "" && followsInFinalReads(run, v, e) {
+			return run.PhaseBegins(history.Final) - e.Time, true
+		}
+	}
+	return 0, false
+}
+
+func followsInFinalReads(run *history.Run, v anomaly.Violation, e history.Event) bool {
+	return v.At() >= max(run.PhaseBegins(history.Final), e.Time) && v.Anomaly != anomaly.NoRecovery
 }

@@ -23,7 +23,7 @@ func TestTheFinalRestartNamesWhatItSpared(t *testing.T) {
 			},
 		}
 		lost := anomaly.Violation{Anomaly: anomaly.LostCommit, Time: 4 * time.Second}
-		if note := FinalNote(run, lost, nil); !strings.HasPrefix(note, " All "+want+" had been killed") {
+		if note := restartNote(run, lost); !strings.HasPrefix(note, " All "+want+" had been killed") {
 			t.Errorf("got %q, want all %s", note, want)
 		}
 		if sentence := readBack(run)[0].Sentence; !strings.Contains(sentence, "when all "+want+" were killed") {

@@ -60,7 +60,9 @@ func TestAdviceOnALoss(t *testing.T) {
 		if c.change != nil {
 			c.change(&run.Manifest)
 		}
-		if got := Advice(run, lost); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+		completed := lost
+		Complete(run, &completed, true, nil)
+		if got := strings.TrimPrefix(completed.Sentence, needsPOSIX); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

@@ -78,10 +78,10 @@ func cutShort(text string) Gaps { return Gaps{Data: []string{text}, Service: []s
 // gapsOf returns a trial's gaps, and the number of acknowledged updates that nothing read back.
 func gapsOf(run *history.Run, loads []*recovery) (gaps Gaps, uncoveredUpdates int) {
 	if run.PhaseBegins(history.Done) == history.Never {
-		return cutShort("The trial stopped before its final reads finished, so lost writes could go undetected. Run it again."), 0
+		return cutShort("The trial stopped before its final reads finished, so lost commits could go undetected. Run it again."), 0
 	}
 	if len(messageStorms(run)) > 0 {
-		return cutShort("A message storm ended the trial early, so lost writes could go undetected."), 0
+		return cutShort("A message storm ended the trial early, so lost commits could go undetected."), 0
 	}
 	for _, e := range run.Events {
 		if e.Type == history.PhaseBegins && e.Phase == history.Settling && e.Reason != "" {

@@ -188,15 +188,15 @@ func TestMainWithDiskBugIsCaught(t *testing.T) {
 		{ignoresShort, "enospc:n1", ""},
 		{trustsDSync, "powerloss:all", ""},
 		{trustsOverwrite, "powerloss:all", ""},
-		{trustsDSync, "powerloss:all:posix", "ext4's rule for file names suffices"},
+		{trustsDSync, "powerloss:all:posix", ""},
 		{trustsExt4, "powerloss:all:posix", "may need the POSIX rule"},
 	} {
 		t.Run(test.bug, func(t *testing.T) {
 			for seed := uint64(1); seed <= 20; seed++ {
 				if sentence := tryLogServer(t, test.bug, test.faults, seed); sentence != "" {
 					t.Logf("seed %d: %s", seed, sentence)
-					if !strings.Contains(sentence, test.mentions) {
-						t.Errorf("the violation does not say %q", test.mentions)
+					if !strings.Contains(sentence, test.mentions) || test.mentions == "" && strings.Contains(sentence, "POSIX") {
+						t.Errorf("the violation should say %q, and nothing else about the POSIX rule", test.mentions)
 					}
 					return
 				}

@@ -62,8 +62,10 @@ func TestDependencyIsHarmedOnlyIfNamed(t *testing.T) {
 
 func TestLossAcrossRestartOfDependency(t *testing.T) {
 	recorded, result := run(t, newTrial(t, volatile, "stop:role=db"), checker.NotAsClaimed)
-	text := strings.Join(strings.Fields(summary.Of(recorded, result).ForTest()), " ")
-	for _, want := range []string{"finding lost commit after db restarted", "the dependency db restarted", "check that it persists", "db: n1 (dependency); api: n2 n3 n4"} {
+	brief := summary.Of(recorded, result)
+	brief.Verbose = true
+	text := strings.Join(strings.Fields(brief.ForTest()), " ")
+	for _, want := range []string{"finding lost commit after db restarted", "advice The dependency db restarted", "check that it persists", "db: n1 (dependency); api: n2 n3 n4"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the summary lacks %q:\n%s", want, text)
 		}

@@ -1,7 +1,10 @@
 // Package claims has the names of the promises that claims make, and of the workloads that they can be about.
 package claims
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 // The names of the promises that a claim makes without naming them. Stored results have these texts.
 const (
@@ -49,3 +52,6 @@ func IsKnown(name string) bool { return strings.HasPrefix(name, knownPrefix) }
 
 // KnownKey is the inverse of [Known].
 func KnownKey(name string) string { return strings.TrimPrefix(name, knownPrefix) }
+
+// IsBroken names the violation of a guarantee in a verdict.
+func IsBroken(guarantee string) string { return fmt.Sprintf("the guarantee %q is broken", guarantee) }

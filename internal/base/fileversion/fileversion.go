@@ -32,13 +32,14 @@ const (
 	Neighbours  = 1
 	LogTimes    = 1
 	Cause       = 1
+	Fixed       = 1
 )
 
 // newest maps the name of each versioned JSON file to its current version.
 var newest = map[string]int{
 	"trial.json": Trial, "result.json": Result, "comparison.json": Comparison, "textbook.json": Textbook,
 	"probes.json": Probes, "seed.json": Seed, "trace.json": Trace, "explanation.json": Explanation, "neighbours.json": Neighbours,
-	"cause.json": Cause,
+	"cause.json": Cause, "fixed.json": Fixed,
 }
 
 // maxRead limits how many bytes of a file are searched for its version.

@@ -5,8 +5,10 @@ package oneline
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 )
@@ -92,6 +94,16 @@ func Escape(text string, limit int) string {
 	}
 	return b.String()
 }
+
+// WithoutColors removes the escape sequences with which a program colors its output.
+func WithoutColors(text string) string {
+	if !strings.Contains(text, "\x1b[") {
+		return text
+	}
+	return colors().ReplaceAllString(text, "")
+}
+
+var colors = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\x1b\[[\d;:]*[mK]`) })
 
 // A Func is a writer to which each line is written whole. It gets the line without its end.
 type Func func(line string)

@@ -45,7 +45,7 @@ func SavedDir(call caller.Call) string {
 
 // SaveSeed creates a saved failure that has the trial which found it.
 func SaveSeed(dir string, trial spec.Trial) error {
-	if err := os.MkdirAll(dir, 0o777); err != nil {
+	if err := errors.Join(os.MkdirAll(dir, 0o777), MarkUnfixed(dir)); err != nil {
 		return err
 	}
 	return runfiles.WriteJSON(filepath.Join(dir, seedFile), savedSeed{fileversion.Seed, trial})

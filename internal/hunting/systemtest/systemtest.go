@@ -3,32 +3,39 @@ package systemtest
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
-	"github.com/rashomon-io/rashomon/internal/analysis/marks"
+	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 )
 
-// tooSlow are the anomalies that a longer recovery timeout may remove.
-var tooSlow = []anomaly.Name{anomaly.NoRecovery, anomaly.NoProgress, anomaly.NoCatchUp, anomaly.MembersDiffer}
+// InGo returns a summary that names the fields of a Go test in place of the command's flags for timeouts. OfSystem says
+// whether the test has a System, or a target that is written by hand.
+func InGo(s summary.Summary, ofSystem bool) summary.Summary {
+	owner := "Defaults"
+	if ofSystem {
+		owner = "System"
+	}
+	var pairs []string
+	for _, field := range []string{"Start", "Ready", "Recovery", "Failover", "Settle"} {
+		for _, before := range []string{"raise ", ", or ", "("} { // A node's log may name a flag of its own.
+			pairs = append(pairs, before+"--"+strings.ToLower(field)+"-timeout", before+owner+".Timeouts."+field)
+		}
+	}
+	reword := strings.NewReplacer(pairs...).Replace
+	s.Reason, s.Sentence, s.Advice = reword(s.Reason), reword(s.Sentence), reword(s.Advice)
+	s.NotTested = xslices.Map(s.NotTested, reword)
+	s.Rows = xslices.Map(s.Rows, func(row summary.Row) summary.Row { return summary.Row{Label: row.Label, Text: reword(row.Text)} })
+	return s
+}
 
 // Advice returns the rows that a System's author needs besides the result, whose own advice is for the command line.
-func Advice(claim history.Claim, result checker.Result) (rows []summary.Row) {
+func Advice(result checker.Result) (rows []summary.Row) {
 	add := func(text string) { rows = append(rows, summary.Row{Label: "in this test", Text: text}) }
 	failed, undecided := result.AsClaimed == checker.NotAsClaimed, result.AsClaimed == checker.Undecided
-	if failed && slices.ContainsFunc(result.Violations, func(v anomaly.Violation) bool { return slices.Contains(tooSlow, v.Anomaly) }) {
-		add("to wait longer for recovery, set System.Timeouts.Recovery (the flag --recovery-timeout)")
-	}
-	if failed && result.Shows(anomaly.NoFailover) {
-		add("to wait longer for a failover, set System.Timeouts.Failover (the flag --failover-timeout)")
-	}
-	advisesWaiting := func(v anomaly.Violation) bool { return marks.AdvisesWaiting(v.Sentence) }
-	if result.Statistics.Settling < 0 && (undecided || failed && slices.ContainsFunc(result.Foremost(claim), advisesWaiting)) {
-		add("to wait longer for the replicas, set System.Timeouts.Settle (the flag --settle-timeout)")
-	}
 	if undecided && result.KeysUnknown > 0 {
 		add("for a smaller search, return rashomontest.Definite errors where possible; with a Model, also set ReadOnly, and use Draw.Key or RunKey")
 	}

@@ -5,28 +5,33 @@ import (
 	"testing"
 
 	"github.com/rashomon-io/rashomon/checker"
-	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
-	"github.com/rashomon-io/rashomon/internal/analysis/statistics"
+	"github.com/rashomon-io/rashomon/internal/results/summary"
 )
 
 func TestAdviceNamesFieldsOfSystem(t *testing.T) {
 	for want, result := range map[string]checker.Result{
-		"System.Timeouts.Recovery": {AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{{Anomaly: anomaly.NoRecovery}}},
-		"System.Timeouts.Settle":   {AsClaimed: checker.Undecided, Statistics: statistics.Statistics{Settling: -1}},
-		"rashomontest.Definite":    {AsClaimed: checker.Undecided, Verdict: checker.Unknown, KeysUnknown: 1},
-		"Node.Data":                {AsClaimed: checker.AsClaimed, NotTested: counts.NotTested{counts.Unreached("powerloss")}},
+		"rashomontest.Definite": {AsClaimed: checker.Undecided, Verdict: checker.Unknown, KeysUnknown: 1},
+		"Node.Data":             {AsClaimed: checker.AsClaimed, NotTested: counts.NotTested{counts.Unreached("powerloss")}},
 	} {
-		if got := Advice(history.Claim{}, result); len(got) != 1 || !strings.Contains(got[0].Text, want) {
+		if got := Advice(result); len(got) != 1 || !strings.Contains(got[0].Text, want) {
 			t.Errorf("got %q, want one row with %s", got, want)
 		}
 	}
 }
 
-func TestAdviceIgnoresTheWordsOfAViolation(t *testing.T) {
-	crash := anomaly.Violation{Anomaly: anomaly.LogPattern, Sentence: "n1 logged: raise --recovery-timeout"}
-	if got := Advice(history.Claim{}, checker.Result{AsClaimed: checker.NotAsClaimed, Violations: []anomaly.Violation{crash}}); got != nil {
-		t.Errorf("got %q", got)
+func TestInGoNamesFieldsForOurFlagsOnly(t *testing.T) {
+	got := InGo(summary.Summary{
+		Reason:   "the wait (--settle-timeout) lasted 10 s",
+		Sentence: "n1 logged: unknown flag --start-timeout. If it needs longer, raise --recovery-timeout, or --start-timeout.",
+		Advice:   "If it needs longer, raise --settle-timeout.",
+	}, true)
+	want := summary.Summary{
+		Reason:   "the wait (System.Timeouts.Settle) lasted 10 s",
+		Sentence: "n1 logged: unknown flag --start-timeout. If it needs longer, raise System.Timeouts.Recovery, or System.Timeouts.Start.",
+		Advice:   "If it needs longer, raise System.Timeouts.Settle.",
+	}
+	if got.Reason != want.Reason || got.Sentence != want.Sentence || got.Advice != want.Advice {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

@@ -41,7 +41,7 @@ func (s *Summary) addDriverOutput(v anomaly.Violation) {
 		for _, line := range run.Lines {
 			s.Witness = append(s.Witness, "| "+oneline.Line(line))
 		}
-		s.Add("output", path.Join(history.LogsDir, driverrun.LogsDir, run.LogName())+" in the run's directory")
+		s.Keep("output", path.Join(history.LogsDir, driverrun.LogsDir, run.LogName())+" in the run's directory")
 	}
 }
 
@@ -57,7 +57,7 @@ func (s *Summary) addSteps(run *history.Run, v anomaly.Violation) {
 	}
 	for _, step := range steps {
 		if slices.ContainsFunc(v.Witness, step.Issued) {
-			s.Add("step", step.String())
+			s.Keep("step", step.String())
 		}
 	}
 }

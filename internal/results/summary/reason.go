@@ -9,7 +9,9 @@ import (
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/analysis/claims"
 	"github.com/rashomon-io/rashomon/internal/analysis/driverrun"
+	"github.com/rashomon-io/rashomon/internal/analysis/identity"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/results/promises"
@@ -32,6 +34,7 @@ func Reason(runs []Entry) string {
 		var found Unexpected
 		for _, run := range failed {
 			found.Add(run.Run.Manifest.System(), run.Result.Unexpected(run.Run.Manifest.Claim)...)
+			found.Merge(run.Run.Manifest.System(), run.Result.Foremost(run.Run.Manifest.Claim)...)
 		}
 		return ofSeveral(len(failed), len(runs), "runs failed") + found.String()
 	case len(undecided) > 0:
@@ -80,6 +83,20 @@ func (u *Unexpected) Add(system string, names ...string) {
 	u.names[system] = xslices.Distinct(append(u.names[system], names...))
 }
 
+// Merge replaces two names by one wherever a violation of the system both breaks a guarantee and shows an anomaly.
+func (u *Unexpected) Merge(system string, violations ...anomaly.Violation) {
+	for _, v := range violations {
+		guarantee := strings.TrimPrefix(string(v.Anomaly), identity.Broken)
+		names := u.names[system]
+		i := slices.Index(names, claims.IsBroken(guarantee))
+		if v.Shows == "" || i < 0 {
+			continue
+		}
+		names[i] = fmt.Sprintf("%s, so %s", v.Shows, names[i])
+		u.names[system] = slices.DeleteFunc(names, func(name string) bool { return name == string(v.Shows) })
+	}
+}
+
 // String names every system and every kind of violation.
 func (u Unexpected) String() string {
 	return plural.And(xslices.Map(u.systems, func(system string) string {
@@ -89,7 +106,11 @@ func (u Unexpected) String() string {
 		case 1:
 			return fmt.Sprintf("%s has an unexpected violation (%s)", system, names[0])
 		default:
-			return fmt.Sprintf("%s has unexpected violations (%s)", system, strings.Join(names, ", "))
+			separator := ", "
+			if strings.Contains(strings.Join(names, ""), separator) {
+				separator = "; "
+			}
+			return fmt.Sprintf("%s has unexpected violations (%s)", system, strings.Join(names, separator))
 		}
 	}))
 }

@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -111,18 +112,26 @@ func Finished(run *history.Run) bool { return run.PhaseBegins(history.Done) != h
 // Show makes a violation of the run the summary's witness.
 func (s *Summary) Show(run *history.Run, v anomaly.Violation) {
 	statement := cause.Of(run, v)
-	s.Sentence, s.Cause = v.Title()+": "+statement.Sentence, statement.Rows
-	s.Finding = cause.Identity(run, v)
+	s.Sentence = Name(v) + ": " + statement.Sentence
+	s.explain(run, v, statement)
 	s.Witness = WitnessLines(Marked(v), v.Elements, run.History.Untimed)
 	s.addSteps(run, v)
 	s.addDriverOutput(v)
-	if advice := persistenceAdvice(run, v); advice != "" {
-		s.Rows = slices.Insert(s.Rows, 0, Row{Label: "note", Text: advice})
-	}
 	if notes := WitnessNotes(v, run.History.Operations); len(notes) > 0 {
 		s.Rows = slices.Insert(s.Rows, 0, Row{Label: "note", Text: strings.Join(notes, " ")})
 	}
 }
+
+// Explain replaces the cause by that of a violation in another run, such as a shrunk one.
+func (s *Summary) Explain(run *history.Run, v anomaly.Violation) { s.explain(run, v, cause.Of(run, v)) }
+
+func (s *Summary) explain(run *history.Run, v anomaly.Violation, statement cause.Statement) {
+	s.Cause, s.Finding = statement.Rows, cause.Identity(run, v)
+	s.Advice = cmp.Or(persistenceAdvice(run, v), statement.Advice)
+}
+
+// Name returns what reports call a violation. That of a guarantee is named for what it shows, if that has a name.
+func Name(v anomaly.Violation) string { return cmp.Or(string(v.Shows), v.Title()) }
 
 // Conclude replaces the verdict of a replay by that of the similar runs that followed it. Replayed is a clause
 // that says how the replay ended. Saved, if not empty, is the directory that a test replays.
@@ -139,7 +148,7 @@ func (s *Summary) Conclude(check fixcheck.Check, replayed, saved string) {
 		s.Add("also tried", check.Wider.String())
 	case check.Differs():
 		s.Verdict, s.Reason = Fail, check.String()
-		s.Rows = slices.Insert(s.Rows, 0, Row{Label: "evidence", Text: check.Evidence()})
+		s.Kept = slices.Insert(s.Kept, 0, Row{Label: "evidence", Text: check.Evidence()})
 	case check.ReplayFailed:
 		s.Verdict, s.Reason = Fail, check.String()
 	case check.Failure != "":
@@ -198,7 +207,7 @@ func (s *Summary) AddFrequent(label, noun string, reasons map[string]int) {
 	s.AddSome(label, texts)
 }
 
-// Announce prints the verdict and the report of a failed run, whose summary has to wait for further work.
+// Announce prints the verdict and the report of a failed run, if more runs follow before the summary.
 func Announce(out io.Writer, system, title, dir string) {
 	oneline.Fprintf(out, "%s: %s (%s); see %s\n", system, Fail, title, PathOf(dir).Text)
 }

@@ -30,6 +30,7 @@ func TestLayout(t *testing.T) {
 		Path: Row{Label: "report", Text: "runs/a  b/report.html"}, Next: Row{Label: "next", Text: "rashomon shrink 'runs/a  b'"},
 	}
 	s.Add("empty", "")
+	s.Verbose = true
 	want := `FAIL: store has an unexpected violation (stale read)
 
   stale read: word word word word word word word word word word word word word word word word at
@@ -39,7 +40,7 @@ func TestLayout(t *testing.T) {
 
 needed         power loss of n1
                kill of n2
-data loss      at least 1 acknowledged update
+lost commits   at least 1 acknowledged update
 not tested     this; that
 report         runs/a  b/report.html
 next           rashomon shrink 'runs/a  b'`
@@ -85,6 +86,7 @@ func TestAnySummaryKeepsItsVerdictAndRows(t *testing.T) {
 	}
 	for seed := range seeds {
 		s := randomSummary(rand.New(rand.NewPCG(seed, 0)))
+		s.Verbose = s.Verdict == Fail
 		text, columns := s.String(), 100
 		if seed%2 == 0 {
 			text, columns = s.ForTest(), 92
@@ -94,7 +96,7 @@ func TestAnySummaryKeepsItsVerdictAndRows(t *testing.T) {
 		if !strings.HasPrefix(whole, squeezed(oneline.Text(s.Verdict+": "+s.Reason))) || !strings.HasSuffix(text, ending) {
 			t.Fatalf("seed %d: the verdict or the next step is not whole:\n%s", seed, text)
 		}
-		for _, row := range append(s.Rows, Row{Label: "data loss", Text: s.Lost}, Row{Label: "not tested", Text: strings.Join(s.NotTested, "; ")}) {
+		for _, row := range append(s.Rows, Row{Label: LostLabel, Text: s.Lost}, Row{Label: "not tested", Text: strings.Join(s.NotTested, "; ")}) {
 			if !strings.Contains(whole, squeezed(row.Label+oneline.Text(row.Text))) {
 				t.Fatalf("seed %d: the row %q is not whole:\n%s", seed, row.Label, text)
 			}
@@ -104,12 +106,6 @@ func TestAnySummaryKeepsItsVerdictAndRows(t *testing.T) {
 			if runewidth.StringWidth(line) > columns || strings.ContainsFunc(line, func(r rune) bool { return !unicode.IsPrint(r) }) {
 				t.Fatalf("seed %d: line %q", seed, line)
 			}
-		}
-		s.Sentence, s.Witness = "", nil
-		const blankLines = 2
-		needed := strings.Count(s.render(columns, screenLines), "\n") + 1 + blankLines + leastSentenceLines + leastWitnessLines
-		if len(lines) > max(screenLines, needed) {
-			t.Fatalf("seed %d: the witness makes it %d lines long:\n%s", seed, len(lines), text)
 		}
 	}
 }
@@ -124,7 +120,9 @@ func TestLastLineHasTheWholeVerdict(t *testing.T) {
 func TestEveryNoteIsShown(t *testing.T) {
 	notes := []string{"first", "second", "third", "fourth", "fifth"}
 	for _, conformance := range []checker.Conformance{checker.AsClaimed, checker.NotAsClaimed, checker.Undecided} {
-		text := Of(&history.Run{}, checker.Result{AsClaimed: conformance, Notes: notes}).String()
+		s := Of(&history.Run{}, checker.Result{AsClaimed: conformance, Notes: notes})
+		s.Verbose = conformance == checker.NotAsClaimed
+		text := s.String()
 		for _, note := range notes {
 			if !strings.Contains(text, "\nnote           "+note) {
 				t.Errorf("the %s note is missing:\n%s", note, text)
@@ -150,7 +148,7 @@ func TestLongWitnessKeepsItsEndAndTheCause(t *testing.T) {
 	for i := range 100 {
 		s.Witness = append(s.Witness, fmt.Sprint("operation ", i))
 	}
-	if text := s.String(); !strings.Contains(text, "    [… 86 earlier lines]\n    operation 86\n") || !strings.HasSuffix(text, "operation 99\n\nneeded         kill of n2") {
+	if text := s.String(); !strings.Contains(text, "    [… 87 earlier lines]\n    operation 87\n") || !strings.HasSuffix(text, "operation 99\n\nneeded         kill of n2") {
 		t.Error(text)
 	}
 }
@@ -173,7 +171,7 @@ func TestOf(t *testing.T) {
 			Verdict: checker.Valid, AsClaimed: checker.AsClaimed, Statistics: figures, NotTested: counts.NotTested{counts.Skipped("loss")},
 		},
 		"PASS: the violations found (lost commit) are expected, because store does not claim to prevent them\n" +
-			"data loss      at least 2 acknowledged updates\n" + tested: {
+			"lost commits   at least 2 acknowledged updates\n" + tested: {
 			Verdict: checker.Invalid, AsClaimed: checker.AsClaimed, Statistics: figures,
 			Violations: []anomaly.Violation{{Anomaly: anomaly.LostCommit}}, LostCommits: counts.Bounds{Certain: 2, Possible: 3},
 		},

@@ -33,6 +33,16 @@ type Statement struct {
 	Sentence string
 	// Rows has the most important row first. A row without a label continues the list of the one before it.
 	Rows []Row
+	// Advice is what follows from the cause, in whole sentences. It may be empty.
+	Advice string
+}
+
+// RowsWithAdvice returns the rows, and one for the advice if there is any.
+func (s Statement) RowsWithAdvice() []Row {
+	if s.Advice == "" {
+		return s.Rows
+	}
+	return append(slices.Clip(s.Rows), Row{"advice", s.Advice})
 }
 
 // A Row is one event or remark.
@@ -82,7 +92,10 @@ func (q *Inquiry) Describe(v anomaly.Violation) Statement {
 		return Statement{Sentence: v.Sentence}
 	}
 	scene := q.sceneOf(v)
-	s := Statement{Sentence: strings.Replace(v.Sentence, v.Circumstances, "", 1), Rows: scene.rows()}
+	s := Statement{Sentence: v.Sentence, Rows: scene.rows(), Advice: scene.advice()}
+	for _, part := range []string{v.Circumstances, v.IfCrashed, v.IfLate} {
+		s.Sentence = strings.Replace(s.Sentence, part, "", 1)
+	}
 	if changes := scene.changes(); changes != "" {
 		s.Rows = append(s.Rows, Row{changed, changes})
 	}

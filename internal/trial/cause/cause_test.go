@@ -73,7 +73,7 @@ func TestEvidence(t *testing.T) {
 		"no fault in simulation":    {simulated, []Row{{coincident, "no fault, but the simulation also delays messages and goroutines at random"}}},
 		"a fault of unknown effect": {runWith([]history.Event{{Type: history.Trouble, Fault: 1}}), nil},
 	} {
-		if diff := cmp.Diff(Statement{"k1 is lost.", c.want}, Of(c.run, lostWrite)); diff != "" {
+		if diff := cmp.Diff(Statement{Sentence: "k1 is lost.", Rows: c.want}, Of(c.run, lostWrite)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/cluster"
-	"github.com/rashomon-io/rashomon/internal/base/lazy"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
@@ -27,9 +27,6 @@ const (
 
 // goPanic matches the first line that a panicking Go program prints.
 var goPanic = regexp.MustCompile(`^(panic|fatal error): `)
-
-// color matches an escape sequence that sets a terminal's colors.
-var color = lazy.Regexp(`\x1b\[[\d;]*m`)
 
 // severe matches the level of an error in common log formats.
 var severe = regexp.MustCompile(`\b(ERR|ERROR|FATAL)\b|^Error: |level_?"?[=:]"?(error|fatal)`)
@@ -111,7 +108,7 @@ func (d Dir) Excerpt(node cluster.Node) string {
 	if len(lines) == 0 {
 		return "its log is empty"
 	}
-	return color().ReplaceAllString(strings.Join(lines, " | "), "")
+	return oneline.WithoutColors(strings.Join(lines, " | "))
 }
 
 // Empty reports whether no node has logged anything since its latest start.

@@ -54,7 +54,7 @@ func isFaultless(m history.Manifest) bool { return m.Nemesis == faulttext.None }
 
 // Violations returns the foremost ones, at most limit, and how many there are.
 func (e Cleaned) Violations(limit int) (foremost []Explained, all int) {
-	unclean := e.Unclean.Result.Foremost(e.Unclean.Run.Manifest.Claim)
+	unclean := e.foremost()
 	for _, v := range unclean[:min(len(unclean), limit)] {
 		shown := v
 		if shown.Witness = lastOf(summary.Marked(v)); len(shown.Witness) < len(v.Witness) {
@@ -63,6 +63,18 @@ func (e Cleaned) Violations(limit int) (foremost []Explained, all int) {
 		foremost = append(foremost, Explained{CleanAll(shown), shown, len(v.Witness) - len(shown.Witness), e.Unclean.Run.History.Operations})
 	}
 	return foremost, len(unclean)
+}
+
+// foremost returns the violations in the order to show them. One that has broken a guarantee is there only once.
+func (e Cleaned) foremost() []anomaly.Violation {
+	all := e.Unclean.Result.Foremost(e.Unclean.Run.Manifest.Claim)
+	ofGuarantees := xslices.Filter(all, func(v anomaly.Violation) bool { return v.Shows != "" })
+	sameOperation := func(a, b history.Operation) bool { return a.Process == b.Process && a.Invoke == b.Invoke }
+	return slices.DeleteFunc(all, func(v anomaly.Violation) bool {
+		return slices.ContainsFunc(ofGuarantees, func(g anomaly.Violation) bool {
+			return v.Shows == "" && g.Shows == v.Anomaly && slices.EqualFunc(g.Witness, v.Witness, sameOperation)
+		})
+	})
 }
 
 // lastOf are those of a witness that are shown: that completed last, among which is the

@@ -205,6 +205,7 @@ type Comparison struct {
 // A Proof shows a lost write of one case, and links to the report of its run.
 type Proof struct {
 	Anchor, Title, Report string
+	System                int // its position on the page
 	Violations            []Violation
 }
 
@@ -319,7 +320,7 @@ func NewSystem(e Cleaned, limit int) System {
 	}
 	faults := Faults(e.Run.Events, End(e))
 	violations, all := e.Violations(limit)
-	recorded := e.Unclean.Result.Foremost(e.Unclean.Run.Manifest.Claim)
+	recorded := e.foremost()
 	inquiry := sync.OnceValue(func() *statement.Inquiry { return statement.In(e.Unclean.Run) }) // It reads the logs.
 	for i, v := range violations {
 		suspects := mostSuspect(faults, inquiry().Faults(recorded[i]))
@@ -377,8 +378,8 @@ func Mood(result checker.Result) string {
 }
 
 func newViolation(v Explained, said statement.Statement, faults []Fault) Violation {
-	shown := Violation{Anomaly: v.Title(), Sentence: Clean(said.Sentence, 1000), More: v.More()}
-	for _, row := range said.Rows {
+	shown := Violation{Anomaly: summary.Name(v.Violation), Sentence: Clean(said.Sentence, 1000), More: v.More()}
+	for _, row := range said.RowsWithAdvice() {
 		shown.Cause = append(shown.Cause, statement.Row{Label: Clean(row.Label, textLimit), Text: Clean(row.Text, 500)})
 	}
 	if len(v.Witness) == 0 {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/logtimes"
+	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/stacks"
 	"github.com/rashomon-io/rashomon/internal/node/logs"
 )
@@ -141,7 +142,7 @@ func eachLine(path string, began time.Time, tell func(logLine)) {
 		if len(text) == 0 {
 			return
 		}
-		line := strings.TrimRight(string(text), " \t\r\n")
+		line := strings.TrimRight(oneline.WithoutColors(string(text)), " \t\r\n")
 		at, seen := times.At(offset)
 		if seen && !logs.IsAnyMark(line) {
 			clock.last = at

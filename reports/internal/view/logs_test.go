@@ -48,7 +48,7 @@ func TestLogsAreFolded(t *testing.T) {
 	for i := range 10 * maxLogLines {
 		fmt.Fprintf(&long, "%s line %d\n", began.Add(time.Duration(i)*ms).Format(time.RFC3339Nano), i+1)
 	}
-	for name, text := range map[string]string{"n1/stderr.log": long.String(), "n2/data/server.log": "2026/01/02 03:04:35 \x1b[31m<b>\nand more"} {
+	for name, text := range map[string]string{"n1/stderr.log": long.String(), "n2/data/server.log": "2026/01/02 03:04:35 \x1b[2J<b>\nand more"} {
 		path := filepath.Join(run.Dir, history.LogsDir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 			t.Fatal(err)
@@ -74,7 +74,7 @@ func TestLogsAreFolded(t *testing.T) {
 			other = append(other, line)
 		}
 	}
-	want := []logLine{{At: 30 * s, Node: "n2", Text: `2026/01/02 03:04:35 \x1b[31m<b>`}, {At: 30 * s, Node: "n2", Text: "and more"}}
+	want := []logLine{{At: 30 * s, Node: "n2", Text: `2026/01/02 03:04:35 \x1b[2J<b>`}, {At: 30 * s, Node: "n2", Text: "and more"}}
 	if diff := cmp.Diff(want, other, cmpopts.IgnoreUnexported(logLine{})); diff != "" {
 		t.Error(diff)
 	}
@@ -106,5 +106,17 @@ func TestStates(t *testing.T) {
 	elected := []leader{{"n2", "2", 2}, {"n1", "1", -1}, {"n2", "3", 5}} // node by node
 	if diff := cmp.Diff([]leader{{"n1", "1", -1}, {"n2", "2", 2}, {"n2", "3", 5}}, leaders(run.Events, elected)); diff != "" {
 		t.Errorf("by logs, too: %s", diff)
+	}
+}
+
+func TestLogsLoseTheirColors(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "stderr.log")
+	if err := os.WriteFile(path, []byte("\x1b[1;32mINFO\x1b[0m ready \x1b[2J\x1b[0m\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var got string
+	eachLine(path, time.Time{}, func(line logLine) { got += line.Text })
+	if want := `INFO ready \x1b[2J`; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

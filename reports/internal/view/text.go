@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
@@ -61,9 +62,12 @@ func WriteViolations(w io.Writer, entry Cleaned, limit int) {
 	violations, all := entry.Violations(limit)
 	for i, violation := range violations {
 		fmt.Fprintln(w)
+		for _, advice := range []string{violation.unclean.IfCrashed, violation.unclean.IfLate} {
+			violation.Sentence = strings.Replace(violation.Sentence, advice, "", 1)
+		}
 		WriteViolation(w, entry, violation)
 		if i == 0 {
-			for _, row := range statement.Of(entry.Unclean.Run, violation.unclean).Rows {
+			for _, row := range statement.Of(entry.Unclean.Run, violation.unclean).RowsWithAdvice() {
 				oneline.Fprintf(w, "%-14s %s\n", row.Label, Clean(row.Text, 400))
 			}
 		}
@@ -75,7 +79,7 @@ func WriteViolations(w io.Writer, entry Cleaned, limit int) {
 
 // WriteViolation writes one violation.
 func WriteViolation(w io.Writer, entry Cleaned, violation Explained) {
-	oneline.Fprintf(w, "%s: %s\n", violation.Title(), violation.Sentence)
+	oneline.Fprintf(w, "%s: %s\n", summary.Name(violation.Violation), violation.Sentence)
 	for _, line := range summary.WitnessLines(violation.Witness, violation.Elements, entry.Run.History.Untimed) {
 		oneline.Fprintf(w, "    %s\n", line)
 	}

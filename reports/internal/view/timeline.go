@@ -32,6 +32,7 @@ type timeline struct {
 	Faults        []faultBar
 	MoreFaults    int  // in the drawn time, but without a row
 	Impossible    bool // whether one of the bars is
+	Abridged      bool // whether the label of one of the witness's bars is, so that the page must also list the operations
 	Bars          []bar
 	Arrows        []arrow
 }
@@ -78,7 +79,7 @@ const (
 	impossibleTag = 10 // below the lane of the impossible operation
 	otherLane     = 16
 	maxFaultBars  = 6   // faults drawn around one violation
-	visibleHeight = 272 // largest max-height of .diagram in page.css
+	visibleHeight = 272 // that a witness should fit into
 	minScale      = 0.8 // keeps labels legible
 )
 
@@ -139,6 +140,7 @@ func newTimeline(witness, neighbours []history.Operation, about []int64, edges [
 			b.Witness, b.Impossible, b.Height = true, i == culprit, witnessLane-12
 			left, right := scale.room(i, witness)
 			b.Label = newLabel(Call(o, about), left, from, from+b.Width, right)
+			t.Abridged = t.Abridged || b.Label.Text != Call(o, about)
 		}
 		if o.Outcome == history.Info {
 			b.Rest = timelineRight - b.X

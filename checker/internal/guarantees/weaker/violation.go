@@ -42,6 +42,9 @@ func (j *judge) renamed(g guarantee.Guarantee, v *anomaly.Violation) *anomaly.Vi
 	if v == nil {
 		return nil
 	}
+	if v.Anomaly == anomaly.LostCommit || v.Anomaly == anomaly.Diverged {
+		v.Shows = v.Anomaly
+	}
 	v.Anomaly, v.Sentence = brokenName(g), strings.TrimSuffix(v.Sentence, v.Circumstances+".")
 	return j.withFaults(v)
 }
