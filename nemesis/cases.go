@@ -221,7 +221,8 @@ func (s Schedule) planComparison(stage harness.Stage, layout *roleLayout) ([]fau
 
 // playMeasurement plays the deciding cases without pauses of a fixed length. See [player.measure].
 func (s Schedule) playMeasurement(ctx context.Context, stage harness.Stage, layout *roleLayout) error {
-	const deciding = 3 // A paused leader is not replaced later than one that is cut off.
+	const deciding = 3                  // A paused leader is not replaced later than one that is cut off.
+	clockCase := s.planClockCase(stage) // before the draws that depend on the system
 	planned, _, _ := s.planCases(stage, layout)
 	var faults []fault
 	for i, f := range planned {
@@ -230,13 +231,37 @@ func (s Schedule) playMeasurement(ctx context.Context, stage harness.Stage, layo
 			faults = append(faults, f)
 		}
 	}
+	for _, f := range clockCase {
+		f.begin, f.end = time.Duration(len(planned)), time.Duration(len(planned))
+		faults = append(faults, f)
+	}
 	stage.Duration, stage.Pace = 0, nil
 	return cmp.Or(play(ctx, stage, inOrder(faults), nil), cases.ErrMeasured)
 }
 
+// planClockCase returns the fault with which a measurement ends, or none.
+func (s Schedule) planClockCase(stage harness.Stage) []fault {
+	clocks := xslices.Filter(s.picks, func(p pick) bool { return p.family.row().BoundedSkew })
+	if s.cases.Clock == 0 || len(clocks) == 0 {
+		return nil
+	}
+	last := clocks[len(clocks)-1]
+	order := shuffled(stage.Rand, stage.Cluster.Nodes())
+	f := caseCard{card: card{last.injection, last.shapes[0], last.modes}, part: cases.Clock}.deal(stage.Rand)
+	f.order, f.timing = order, s.cases
+	f.end = s.cases.Clock
+	faults := []fault{f}
+	s.limitClocks(faults, s.cases.Clock)
+	return faults
+}
+
+// endsMeasurement reports whether the fault is the clock case of a measuring trial.
+func (f fault) endsMeasurement() bool { return f.part == cases.Clock && f.timing.Clock > 0 }
+
 // classify completes a case whose victims have been chosen. Only now is it known whether they include the leader.
 func (f *fault) classify(leader cluster.Node) {
 	switch {
+	case f.endsMeasurement():
 	case f.timing.Measure:
 		f.part = cases.Measurement
 	case f.part != cases.Unaimed || leader == "" || len(f.hit.Nodes) == 0:

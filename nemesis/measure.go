@@ -59,6 +59,25 @@ func (p *player) measure(ctx context.Context, f fault) {
 	p.rested = healed.Add(max(held/2, recovery*5/4)) // Clients cannot see whether the replicas are ready for another failover.
 }
 
+// playClockCase keeps a clock wrong for a fixed time once the cluster has rested, and then lets the clients see the result.
+func (p *player) playClockCase(ctx context.Context, f fault) {
+	const aftermath = 400 * time.Millisecond
+	if !concurrently.Sleep(ctx, time.Until(p.rested)) {
+		return
+	}
+	f.begin = time.Since(p.began)
+	f.end = f.begin + f.timing.Clock
+	p.inject(ctx, f)
+	p.awaitActions()
+	if _, injected := p.inForce[f.number]; !injected {
+		return
+	}
+	concurrently.Sleep(ctx, f.timing.Clock)
+	p.heal(ctx, f.number)
+	p.awaitActions()
+	concurrently.Sleep(ctx, aftermath)
+}
+
 // awaitRecorded is like await, and records the wait as an event.
 func (p *player) awaitRecorded(ctx context.Context, f fault, cause string, limit time.Duration, done func(time.Duration) bool) time.Duration {
 	took, ok := await(ctx, limit, done)

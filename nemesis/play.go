@@ -218,6 +218,8 @@ func (p *player) next(ctx context.Context, check *livenessCheck) bool {
 	case s.heal:
 		p.askVictims(ctx, p.inForce[s.fault.number])
 		p.heal(ctx, s.fault.number)
+	case s.fault.endsMeasurement():
+		p.playClockCase(ctx, s.fault)
 	case s.fault.timing.Measure:
 		p.measure(ctx, s.fault)
 	default:

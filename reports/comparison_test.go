@@ -283,8 +283,7 @@ func cell(t *testing.T, s System, head string) string {
 			return table.Rows[0][i]
 		}
 	}
-	t.Fatalf("no column %q", head)
-	return ""
+	return view.Unmeasured // The page leaves out a column without figures.
 }
 
 func TestScheduleTellsWhoseRoleMadeItDiffer(t *testing.T) {
@@ -431,11 +430,11 @@ func TestComparisonSentences(t *testing.T) {
 	sound := func(r *checker.Result) { *r = others()[0].Result }
 	for want, change := range map[string]func(*checker.Result){
 		"PASS showed no violations.": sound,
-		"PASS lost writes, as its claim allows.": func(r *checker.Result) {
+		"PASS lost commits, as its claim allows.": func(r *checker.Result) {
 			r.Statistics.Writes, r.LostCommits.Certain, r.StaleReads = 1000, 48, counts.Bounds{}
 		},
 		"PASS had violations (stale read, lost commit), as its claim allows.": func(r *checker.Result) { r.Model, r.Statistics = "own", statistics.Statistics{} },
-		"FAIL lost writes, and returned stale data. It broke its claim: disorder.": func(r *checker.Result) {
+		"FAIL lost commits, and returned stale data. It broke its claim: disorder.": func(r *checker.Result) {
 			r.AsClaimed, r.KeysUnknown, r.Statistics, r.Violations[1].Anomaly = checker.NotAsClaimed, 1, statistics.Statistics{Reads: 100}, anomaly.Disorder
 		},
 		"INCONCLUSIVE showed no violations, but that is not conclusive: None of 0 operations succeeded.": func(r *checker.Result) { *r = others()[1].Result },

@@ -1,6 +1,7 @@
 package compare_test
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -55,6 +56,9 @@ func TestClockCaseCounts(t *testing.T) {
 	i := slices.IndexFunc(cases, func(c reports.Case) bool { return c.Family == family.Clock.Name })
 	if i < 0 || cases[i].Lost.Certain == 0 || result.AsClaimed != checker.NotAsClaimed || !strings.HasPrefix(text, "FAIL: ") {
 		t.Errorf("by default, want a broken claim and a clock case with losses; got %s", text)
+	}
+	if clusters, _ := filepath.Glob(filepath.Join(result.Dir, "*", "*", history.ResultFile)); len(clusters) != 1 {
+		t.Errorf("besides the compared trial, want only the measuring one; got %q", clusters)
 	}
 	if result, text = compareUnder(t, "partition,clock", strict); result.AsClaimed != checker.NotAsClaimed {
 		t.Errorf("with clock faults, want a broken claim; got %s", text)

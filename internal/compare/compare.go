@@ -119,10 +119,10 @@ func conformance(runs []reports.Entry, planned int) checker.Conformance {
 type comparison struct {
 	Options
 	systems []System
-	tried   []reports.Tried        // by system
-	extras  [][]experiment.Outcome // each by system; they broke no promise, and only give figures
-	failed  int                    // trials that could not be run
-	errs    []error                // from trials that have a verdict, such as a failed cleanup
+	tried   []reports.Tried      // by system
+	extras  []experiment.Outcome // by system; they only give figures
+	failed  int                  // trials that could not be run
+	errs    []error              // from trials that have a verdict, such as a failed cleanup
 }
 
 // newComparison validates the arguments, fills in the defaults and creates the directory.
@@ -158,14 +158,12 @@ func (c *comparison) makeDir() (err error) {
 	return rundir.Make(c.Dir)
 }
 
-// withExtras returns the runs of each system, followed by its further trials.
+// withExtras returns the runs of each system, followed by its measuring trial if that gives figures.
 func (c *comparison) withExtras() []reports.Tried {
 	all := slices.Clone(c.tried)
-	for _, bySystem := range c.extras {
-		for i, extra := range bySystem {
-			if extra.Checked() {
-				all[i].Runs = append(slices.Clip(all[i].Runs), reports.Entry{Run: extra.Run, Result: extra.Result})
-			}
+	for i, extra := range c.extras {
+		if extra.Checked() {
+			all[i].Runs = append(slices.Clip(all[i].Runs), reports.Entry{Run: extra.Run, Result: extra.Result})
 		}
 	}
 	return all
@@ -183,7 +181,7 @@ func (c *comparison) runAll(ctx context.Context) error {
 	if result.Shortened != "" {
 		oneline.Fprintf(c.Progress, "%s\n", result.Shortened)
 	}
-	c.extras = [][]experiment.Outcome{result.Clocks, result.Standstills}
+	c.extras = result.Measurements
 	var interrupted error
 	for i, outcomes := range result.Outcomes {
 		tried := &c.tried[i]

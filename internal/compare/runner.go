@@ -48,7 +48,6 @@ func (s System) forExperiment(ctx context.Context, number int, options Options) 
 		}
 	}
 	system.Measure = in(filepath.Join(options.Dir, experiment.MeasurementsDir), false)
-	system.Clock = in(filepath.Join(options.Dir, experiment.ClocksDir), false)
 	system.Run = in(options.Dir, options.Repeat > 1)
 	return system
 }

@@ -33,8 +33,8 @@ const maxComparedSeeds = 100
 type side struct {
 	*checkCall
 	search *search
-	// totals has the compared trials, measured the one before them, and clocked the clock case.
-	totals, measured, clocked *tally
+	// totals has the compared trials, and measured the one before them.
+	totals, measured *tally
 }
 
 // Compare runs the same trials against each target. The targets must have distinct names and the same Defaults.
@@ -132,15 +132,11 @@ func (s *side) forExperiment(ctx context.Context, shared spec.Trial, dir string)
 	}
 	s.search.options.Dir = dir
 	s.totals, s.measured = tallyIn(dir), tallyIn(filepath.Join(dir, experiment.MeasurementsDir))
-	s.clocked = tallyIn(filepath.Join(dir, experiment.ClocksDir))
 	example, err := s.options.Catalog.Apply(ctx, shared, s.trial)
 	return experiment.System{
 		Name: name, Example: example,
 		Measure: func(ctx context.Context, t spec.Trial) experiment.Outcome {
 			return s.runTrial(ctx, t.Or(shared), s.measured)
-		},
-		Clock: func(ctx context.Context, t spec.Trial) experiment.Outcome {
-			return s.runTrial(ctx, t.Or(shared), s.clocked)
 		},
 		Run: func(ctx context.Context, t spec.Trial) experiment.Outcome {
 			return s.runTrial(ctx, t.Or(shared), s.totals)
@@ -191,12 +187,8 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, outcome 
 			results[i] = s.measured.result()
 			runs = append(runs, results[i].saved...)
 		}
-		if outcome.Standstills[i].Checked() {
+		if outcome.Measurements[i].Checked() {
 			runs = append(runs, s.measured.saved...)
-		}
-		runs = append(runs, s.clocked.saved...)
-		if slices.ContainsFunc(outcome.Outcomes[i], func(o experiment.Outcome) bool { return o.Clock }) {
-			results[i] = s.clocked.result()
 		}
 		results[i].Interrupted = ctx.Err() != nil
 		s.search.examine(ctx, results[i].Findings)

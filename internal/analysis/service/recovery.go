@@ -12,13 +12,14 @@ import (
 // lasts from the healing until the next fault. Lags may be nil.
 //
 // The system is whole when it serves every class and every key, each node serves what it did before the fault unless it
-// refuses that from then on, and no replica lacks the updates from before the healing or just after it.
+// refuses that from then on, and no replica lacks the updates from before the healing or just after it. If it
+// has another outage during the rest, it is whole only after that.
 func (r *Record) Recovered(before, rest Span, lags Lags) time.Duration {
 	nodes := r.run.Members(rest.From)
 	if len(nodes) == 0 { // as in an imported history
 		nodes = r.nodes
 	}
-	whole := max(r.classesRecovered(nodes, rest), r.nodesRecovered(nodes, before, rest), r.keysRecovered(rest))
+	whole := max(r.classesRecovered(nodes, rest), r.nodesRecovered(nodes, before, rest), r.keysRecovered(rest), r.lastRelapse(nodes, rest))
 	if whole == history.Never {
 		return whole
 	}

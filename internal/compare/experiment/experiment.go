@@ -5,7 +5,7 @@
 // The plan is an ordinary spec.Trial whose faults include the word "cases", so workers and replays need nothing else.
 //
 // Cases have no clock faults over them, because those can suspend a failover, as in Sentinel's TILT mode. The clock
-// case is a separate trial, because a wrong timestamp stays in the data. The search for an unnamed leader uses very
+// case ends the measuring trial, because a wrong timestamp stays in the data. The search for an unnamed leader uses very
 // short cuts, because a follower that returns from a long one can force an election, and the leader could then escape
 // every turn.
 package experiment
@@ -17,7 +17,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
@@ -33,8 +32,8 @@ type System struct {
 	Name string
 	// Example is the system's trial. It is never run, and has only the timing that the user has set.
 	Example harness.Trial
-	// Measure, Run and Clock run that trial with a seed, faults and timing laid over it, and save the run.
-	Measure, Run, Clock func(context.Context, spec.Trial) Outcome
+	// Measure and Run run that trial with a seed, faults and timing laid over it, and save the run.
+	Measure, Run func(context.Context, spec.Trial) Outcome
 }
 
 // Options configure [Run].
@@ -52,13 +51,11 @@ type Options struct {
 // A Result is the outcome of a comparison.
 type Result struct {
 	// Outcomes has each system's trials in the order of their seeds. The measuring trial is among them only if
-	// it could not be run, or if it alone violated the claim. So is the clock case, if it alone violated the claim.
+	// it could not be run, or if it alone violated the claim.
 	Outcomes [][]Outcome
-	// Clocks has each system's clock case otherwise, which gives figures but no verdict. It is zero if there was none.
-	Clocks []Outcome
-	// Standstills has each system's measuring trial if that waited for a failover in vain, and is not among its Outcomes. It
-	// too gives no verdict, and is zero otherwise.
-	Standstills []Outcome
+	// Measurements has each system's measuring trial otherwise, if that has the clock case or waited for a failover in vain. It
+	// gives figures but no verdict. The others are zero.
+	Measurements []Outcome
 	// Shortened, if not empty, says which seeds the deadline has left out.
 	Shortened string
 	// Once means that each case was played once for each system.
@@ -71,8 +68,8 @@ func Run(ctx context.Context, systems []System, options Options) Result {
 	systems = slices.Clone(systems)
 	shareNodes(systems)
 	e := &experiment{Options: options, systems: systems, began: time.Now(), outcomes: make([][]Outcome, len(systems))}
-	for _, system := range systems {
-		e.measurements = append(e.measurements, e.measure(ctx, system))
+	for i, clockCase := range clockCases(ctx, systems) {
+		e.measurements = append(e.measurements, e.measure(ctx, systems[i], clockCase))
 	}
 	shared := newPlan(systems, e.measurements, e.budget(ctx))
 	if shared.cases.Count > 0 && ctx.Err() == nil {
@@ -80,17 +77,12 @@ func Run(ctx context.Context, systems []System, options Options) Result {
 	}
 	result := Result{Outcomes: e.outcomes, Shortened: e.runSeeds(ctx, shared)}
 	result.Once = len(e.outcomes[0]) == 1 && 0 < shared.cases.Count && shared.cases.Count <= shared.round
-	failed := slices.ContainsFunc(slices.Concat(e.outcomes...), Outcome.violated)
-	result.Clocks = make([]Outcome, len(systems))
-	if result.Shortened == "" && !(failed && e.StopAtFailure) {
-		result.Clocks = e.runClockCases(ctx, shared)
-	}
-	result.Standstills = make([]Outcome, len(systems))
+	result.Measurements = make([]Outcome, len(systems))
 	for i, m := range e.measurements {
 		if m.violated() && !slices.ContainsFunc(e.outcomes[i], Outcome.violated) {
 			result.Outcomes[i] = append(result.Outcomes[i], m.Outcome)
-		} else if m.Result.Shows(anomaly.NoFailover) && slices.ContainsFunc(e.outcomes[i], Outcome.Checked) {
-			result.Standstills[i] = m.Outcome
+		} else if m.addsFigures() && slices.ContainsFunc(e.outcomes[i], Outcome.Checked) {
+			result.Measurements[i] = m.Outcome
 		}
 	}
 	return result
@@ -105,12 +97,12 @@ type experiment struct {
 	began        time.Time
 }
 
-func (e *experiment) measure(ctx context.Context, system System) measurement {
+func (e *experiment) measure(ctx context.Context, system System, clockCase time.Duration) measurement {
 	if ctx.Err() != nil || repeatsEarlierRun(system.Example) {
 		return measurement{}
 	}
 	oneline.Fprintf(e.Progress, "measuring %s\n", system.Name)
-	trial, began := measuringTrial(system.Example, timeLeft(ctx)), time.Now()
+	trial, began := measuringTrial(system.Example, timeLeft(ctx), clockCase), time.Now()
 	trial.Seed = e.Seed
 	outcome := system.Measure(ctx, trial)
 	outcome.Seed, outcome.Measuring = e.Seed, true

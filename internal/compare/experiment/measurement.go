@@ -64,14 +64,15 @@ func withCases(t harness.Trial, timing cases.Timing) (nemesis.Schedule, bool) {
 	return schedule, ok
 }
 
-// measuringTrial returns the faults and timing with which a system is measured, when so much time is left.
-func measuringTrial(t harness.Trial, left time.Duration) spec.Trial {
+// measuringTrial returns the faults and timing with which a system is measured, when so much time is left. It ends with a
+// clock case of the given length, unless that is zero.
+func measuringTrial(t harness.Trial, left, clockCase time.Duration) spec.Trial {
 	target := t.Target
 	limit := cmp.Or(t.Timeouts.Failover, target.Defaults.Timeouts.Failover, failover.DefaultTimeout)
 	if !worker.IsVirtual(cmp.Or(t.World, target.World)) {
 		limit = min(limit, max(left/8, time.Second).Round(time.Second))
 	}
-	timing := cases.Timing{Hold: limit, Rest: limit, Turns: !target.NoFailover, Measure: true}
+	timing := cases.Timing{Hold: limit, Rest: limit, Turns: !target.NoFailover, Measure: true, Clock: clockCase}
 	if target.NoFailover {
 		timing.Hold = noFailoverHold
 	}
@@ -85,6 +86,10 @@ func measuringTrial(t harness.Trial, left time.Duration) spec.Trial {
 	if schedule, ok := withCases(t, timing); ok {
 		trial.Nemesis, trial.Interval = schedule.Name(), nemesis.DefaultInterval
 		trial.Duration = time.Duration(len(holdsOf(schedule, t, nodesOf(t)))+1) * 3 * limit // The nemesis ends the phase earlier.
+		if clockCase > 0 {
+			trial.Nemesis = faulttext.Join(trial.Nemesis, clockFault.String())
+			trial.Duration += 2 * clockCase
+		}
 	}
 	return trial
 }
@@ -122,7 +127,9 @@ func newMeasurement(outcome Outcome, took time.Duration) measurement {
 			m.gaveUp = e.Reason
 		}
 	}
-	m.recovery = max(m.recovery, m.Result.Statistics.Settling)
+	if m.Result.LostCommits.Possible == 0 { // Otherwise the trial may have waited for those.
+		m.recovery = max(m.recovery, m.Result.Statistics.Settling)
+	}
 	m.overhead, m.cost = took-manifest.Faults+trialMargin, 1
 	if manifest.Virtual {
 		m.overhead, m.cost = took, float64(took)/float64(manifest.Quiet+manifest.Faults)

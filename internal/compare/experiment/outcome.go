@@ -3,10 +3,13 @@ package experiment
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/rashomon-io/rashomon/checker"
+	"github.com/rashomon-io/rashomon/checker/anomaly"
 	"github.com/rashomon-io/rashomon/harness/history"
+	"github.com/rashomon-io/rashomon/internal/fault/cases"
 	"github.com/rashomon-io/rashomon/internal/search/trialloop"
 )
 
@@ -18,14 +21,20 @@ type Outcome struct {
 	Result checker.Result
 	// Err says why there is no verdict, or what went wrong after it.
 	Err error
-	// Measuring marks the trial that measured the system, and Clock that of the clock case.
-	Measuring, Clock bool
+	// Measuring marks the trial that measured the system.
+	Measuring bool
 }
 
 // Checked reports whether the trial has a verdict.
 func (o Outcome) Checked() bool { return o.Run != nil && o.Result.Verdict != "" }
 
 func (o Outcome) violated() bool { return o.Result.AsClaimed == checker.NotAsClaimed }
+
+// addsFigures reports whether a measuring trial has a case, or has waited for a failover in vain.
+func (o Outcome) addsFigures() bool {
+	isClockCase := func(e history.Event) bool { return e.Case == cases.Clock }
+	return o.Checked() && (o.Result.Shows(anomaly.NoFailover) || slices.ContainsFunc(o.Run.Events, isClockCase))
+}
 
 // OutcomeOf returns the outcome of a worker's run that has been saved in dir.
 func OutcomeOf(run trialloop.Run, dir string) Outcome {

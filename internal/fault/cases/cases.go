@@ -13,8 +13,8 @@ const (
 	Follower = "follower"
 	// Unaimed is a case whose victims have no known role, or that has no smaller side.
 	Unaimed = "unaimed"
-	// Clock is the case in which one node's clock is wrong. It has a trial of its own, because a wrong clock can suspend
-	// a failover, and because its errors stay in the timestamps of the data.
+	// Clock is the case in which one node's clock is wrong. It ends the measuring trial, because a wrong clock can
+	// suspend a failover, and because its errors stay in the timestamps of the data.
 	Clock = "clock"
 	// Search is a very short isolation of one node, which shows whether the others need it for updates. Only
 	// systems that name no leader get these.

@@ -30,6 +30,8 @@ type Timing struct {
 	// Measure makes Hold and Rest limits: a fault ends at the failover, and a rest when the system has recovered.
 	// Events of the type history.Waited record both times. No ordinary faults follow.
 	Measure bool
+	// Clock is the length of a wrong clock after the measuring faults. The schedule's last clock fault is used for it.
+	Clock time.Duration
 }
 
 // String returns the word that [ParseCases] reads, such as "cases:for=4s:rest=2s".
@@ -50,6 +52,9 @@ func (t Timing) String() string {
 	if t.Measure {
 		text += ":measure"
 	}
+	if t.Clock > 0 {
+		text += fmt.Sprintf(":clock=%v", t.Clock)
+	}
 	return text
 }
 
@@ -59,7 +64,7 @@ func IsCases(word string) bool { return word == CasesWord || strings.HasPrefix(w
 // ParseCases reads the timing of cases.
 func ParseCases(word string) (Timing, error) {
 	var t Timing
-	lengths := map[string]*time.Duration{"for": &t.Hold, "rest": &t.Rest, "search": &t.Search}
+	lengths := map[string]*time.Duration{"for": &t.Hold, "rest": &t.Rest, "search": &t.Search, "clock": &t.Clock}
 	seen := map[string]bool{}
 	for _, option := range strings.Split(word, ":")[1:] {
 		key, value, _ := strings.Cut(option, "=")
@@ -85,13 +90,16 @@ func ParseCases(word string) (Timing, error) {
 			}
 			*lengths[key] = length
 		default:
-			const options = "for=, rest=, search=, count=, turns, unaimed and measure"
+			const options = "for=, rest=, search=, count=, turns, unaimed, measure and clock="
 			return t, fmt.Errorf("%q: unknown option %q; choose from %s", word, option, options)
 		}
 		seen[key] = true
 	}
 	if t.Hold == 0 || t.Rest == 0 {
 		return t, fmt.Errorf("%q needs the length of a fault and of the rest after it, as in %s:for=4s:rest=2s", word, CasesWord)
+	}
+	if t.Clock > 0 && !t.Measure {
+		return t, fmt.Errorf("%q: clock= needs the option measure", word)
 	}
 	return t, nil
 }

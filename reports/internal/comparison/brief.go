@@ -58,7 +58,7 @@ func (c Comparison) briefWith(table view.Grid, shown int) string {
 	}
 	if row, found := c.clearest(func(c Case) *witness { return c.lostWrite }); found && !c.failsWith(row.lostWrite.Anomaly) {
 		ignored := row.lostWrite.Witness[len(row.lostWrite.Witness)-2]
-		row.writeWitness(&w, row.lostWrite, "A lost write", view.Clean(summary.Call(ignored, nil), 60)+" was later ignored")
+		row.writeWitness(&w, row.lostWrite, "A lost commit", view.Clean(summary.Call(ignored, nil), 60)+" was later ignored")
 	}
 	view.Fact{Label: "note", Lines: c.warnings()}.WriteText(&w)
 	view.Fact{Label: "not tested", Lines: c.shared(func(s System) []string { return slices.Concat(s.missing, s.clientDoubt) })}.WriteText(&w)

@@ -23,7 +23,7 @@ func TestBriefTextAndPageShowWitnesses(t *testing.T) {
 	for _, want := range []string{
 		`^PASS: store served`, `\nleader cut off\n  store .*\n.* proven lost, and perhaps all .*\nEach row is one sample`,
 		`A stale read in store.*\n(  p\d+ on n\d +write.*\n){1,2}  p\d+ on n\d +read`,
-		`A lost write in store \(leader cut off\).*\n(  p.*\n)?  p\d+ on n1 +write.*\n  p\d+ on n\d +read`,
+		`A lost commit in store \(leader cut off\).*\n(  p.*\n)?  p\d+ on n1 +write.*\n  p\d+ on n\d +read`,
 	} {
 		if !regexp.MustCompile(want).MatchString(text) {
 			t.Errorf("no match for %s in:\n%s", want, text)
@@ -54,7 +54,7 @@ func TestBriefTextOfACorrectSystem(t *testing.T) {
 	if !strings.Contains(text, "\n(random node): no leader is known") {
 		t.Errorf("the label is not explained:\n%s", text)
 	}
-	if strings.Contains(text, "A stale read") || strings.Contains(text, "A lost write") || !strings.Contains(text, "note        the leader of store is unknown") {
+	if strings.Contains(text, "A stale read") || strings.Contains(text, "A lost commit") || !strings.Contains(text, "note        the leader of store is unknown") {
 		t.Errorf("want no witness, and a warning about the leader:\n%s", text)
 	}
 }
@@ -69,7 +69,7 @@ func TestBriefTextLeavesOutCasesThatDoNotFit(t *testing.T) {
 		system.Cases = append(system.Cases, another)
 	}
 	text := c.briefText()
-	want := regexp.MustCompile(`(?s)\nleader cut off\n.*\d+ more\s+cases\.\n\nA stale read.*A lost write`)
+	want := regexp.MustCompile(`(?s)\nleader cut off\n.*\d+ more\s+cases\.\n\nA stale read.*A lost commit`)
 	if lines := strings.Count(text, "\n"); lines > briefLines || lines < briefLines-2 || !want.MatchString(text) {
 		t.Errorf("want about %d lines that match %s, got %d:\n%s", briefLines, want, lines, text)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/analysis/counts"
 	"github.com/rashomon-io/rashomon/internal/analysis/failover"
@@ -132,10 +133,10 @@ func (s *System) measureRuns(runs []view.Cleaned) {
 	standstills := xslices.FlatMap(xslices.Filter(runs, isMeasurement), standstillsOf)
 	for _, entry := range runs {
 		run, err := withHistory(entry.Unclean.Run)
-		if !isClockCase(entry) {
+		if !isClockCase(entry) || isMeasurement(entry) && entry.Result.AsClaimed == checker.NotAsClaimed {
 			held = append(held, measure.Held(run, entry.Unclean.Result))
 		}
-		if isMeasurement(entry) {
+		if isMeasurement(entry) && !isClockCase(entry) {
 			continue
 		}
 		if err != nil {
@@ -187,21 +188,25 @@ func withHistory(run *history.Run) (*history.Run, error) {
 	return &whole, nil
 }
 
-// isMeasurement reports whether the run measured its system before the comparison. It then gives no figures of its own.
+// isMeasurement reports whether the run measured its system before the comparison. Only its clock case gives figures.
 func isMeasurement(entry view.Cleaned) bool {
 	return slices.ContainsFunc(entry.Run.Events, func(e history.Event) bool { return e.Case == cases.Measurement })
 }
 
-// isClockCase reports whether the run had only the case of a wrong clock.
+// isClockCase reports whether the run had the case of a wrong clock, and no other.
 func isClockCase(entry view.Cleaned) bool {
 	return slices.ContainsFunc(entry.Run.Events, func(e history.Event) bool { return e.Case == cases.Clock })
 }
 
-// addClockCase charges the run's one fault with all its losses, because a wrong timestamp stays after the clock is right.
+// addClockCase adds that case of a run. If it is the only fault, all losses are its own, even those that cannot be identified.
 func (s *System) addClockCase(figures measure.Figures, entry view.Cleaned) {
 	for _, f := range figures.Faults {
-		f.Loss = figures.Phase.Loss
-		s.addFault(f, entry)
+		if len(figures.Faults) == 1 {
+			f.Loss = figures.Phase.Loss
+		}
+		if f.Event.Case == cases.Clock {
+			s.addFault(f, entry)
+		}
 	}
 }
 
@@ -297,8 +302,8 @@ type block struct {
 type blockRow struct {
 	system string
 	Case
-	// section is the position of the system on the page, and index that of the case in the system.
-	section, index int
+	// section is the position of the system on the page.
+	section int
 }
 
 func (r blockRow) label() string {
@@ -310,13 +315,13 @@ func (r blockRow) label() string {
 
 func (c Comparison) blocks() (all []block) {
 	for section, s := range c.ran() {
-		for index, one := range s.Cases {
+		for _, one := range s.Cases {
 			i := slices.IndexFunc(all, func(b block) bool { return b.caseKey == one.key() })
 			if i < 0 {
 				i = len(all)
 				all = append(all, block{caseKey: one.key()})
 			}
-			all[i].rows = append(all[i].rows, blockRow{s.Name, one, section, index})
+			all[i].rows = append(all[i].rows, blockRow{s.Name, one, section})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b block) int { return a.compare(b.caseKey) })

@@ -3,8 +3,10 @@ package comparison
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
@@ -40,10 +42,11 @@ func NewPage(path string, c Comparison) (view.Page, error) {
 		return view.Page{}, err
 	}
 	overview := view.Comparison{
-		Banner: c.banner(), Sentences: c.sentences(), Grids: c.grids(), Facts: c.facts(), Times: c.timelines(), Stale: c.stalePlots(),
+		Banner: c.banner(), Sentences: c.sentences(), Grids: xslices.Map(c.grids(), view.Grid.WithoutEmptyColumns),
+		Facts: c.facts(), Times: c.timelines(), Stale: c.stalePlots(),
 		Samples:  append(legends(c.blocks()), sampleNote(c.blocks())),
-		Warnings: c.warnings(), Claims: c.claimsTable(), Lost: c.lostWrites(path), Lags: c.lagPlots(),
-		Tables: tables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command,
+		Warnings: c.warnings(), Claims: c.claimsTable().WithoutEmptyColumns(), Lost: c.lostWrites(path), Lags: c.lagPlots(),
+		Tables: pageTables(c), Hint: c.hint(), Untried: c.untried(), Command: c.Command,
 	}
 	listed := c.Schedules[:min(len(c.Schedules), maxSeeds)]
 	overview.Schedules = xslices.Map(listed, func(s Schedule) view.Schedule { return newScheduleView(s, c.Systems) })
@@ -51,7 +54,7 @@ func NewPage(path string, c Comparison) (view.Page, error) {
 		overview.More = fmt.Sprintf("… and %s in %s.", view.Counted(more, "more seed"), File)
 	}
 	p := view.Page{Title: "Comparison", Policy: view.Policy, Style: view.Style, Comparison: &overview}
-	for _, of := range c.ran() {
+	for section, of := range c.ran() {
 		shown := of.shown
 		if from := shown.Unclean.Run; len(from.History.Operations) == 0 && from.Dir != "" {
 			run, err := history.ReadRun(from.Dir)
@@ -61,6 +64,9 @@ func NewPage(path string, c Comparison) (view.Page, error) {
 			shown = view.Enter(view.Entry{Run: run, Result: shown.Unclean.Result})
 		}
 		s := view.NewSystem(shown, compareViolations)
+		if of.verdict() != checker.NotAsClaimed { // A failure keeps its witnesses together.
+			s.Violations = slices.DeleteFunc(s.Violations, func(v view.Violation) bool { return isShown(overview.Lost, section, v) })
+		}
 		if len(of.Runs) > 1 { // one seed's PASS would read as the result of all seeds
 			s.Conclusion.Status = ""
 		}
@@ -72,6 +78,18 @@ func NewPage(path string, c Comparison) (view.Page, error) {
 		p.Systems = append(p.Systems, s)
 	}
 	return p, nil
+}
+
+// pageTables returns the tables that have a figure, each without its empty columns.
+func pageTables(c Comparison) []view.Table {
+	return xslices.Filter(xslices.Map(tables(c), view.Table.WithoutEmptyColumns), func(t view.Table) bool { return len(t.Header) > 1 })
+}
+
+// isShown reports whether one of the proofs has the witness of a violation of the system with this position.
+func isShown(proofs []view.Proof, system int, v view.Violation) bool {
+	return slices.ContainsFunc(proofs, func(p view.Proof) bool {
+		return p.System == system && v.Places != "" && p.Violations[0].Places == v.Places
+	})
 }
 
 func newScheduleView(s Schedule, systems []System) view.Schedule {

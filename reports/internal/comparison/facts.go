@@ -59,7 +59,7 @@ func (s System) keptInWords() string {
 		text += "; each session stayed at one node"
 	}
 	if s.LostCommits.Count > 0 {
-		text += "; but writes were lost"
+		text += "; but commits were lost"
 	}
 	if undecided := s.undecidedCases(); len(undecided) > 0 {
 		text += "; not tested with " + plural.And(undecided)
@@ -88,7 +88,7 @@ func (c Comparison) notes() []string {
 	notes = append(notes, c.workloadNote()...)
 	all := xslices.FlatMap(c.Systems, func(s System) []Case { return s.Cases })
 	if slices.ContainsFunc(all, func(one Case) bool { return one.Lost.Possible > one.Lost.Certain }) {
-		notes = append(notes, "lost writes range from those proven lost to the series around them; a register may have lost more")
+		notes = append(notes, "lost commits range from those proven lost to the series around them; a register may have lost more")
 	}
 	if slices.ContainsFunc(all, func(one Case) bool { return one.Decided > 1 }) {
 		notes = append(notes, "figures are means per fault or run, except for the longest outage and recovery")

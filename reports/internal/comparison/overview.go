@@ -7,7 +7,7 @@ import (
 
 	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/checker/anomaly"
-	"github.com/rashomon-io/rashomon/internal/analysis/service"
+	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
 	"github.com/rashomon-io/rashomon/internal/fault/cases"
@@ -90,10 +90,13 @@ func (s System) sentence() string {
 
 // origin says where a run came from, unless it is one of the compared runs.
 func origin(entry view.Cleaned) string {
-	if isMeasurement(entry) {
+	clock := xslices.Find(entry.Run.Events, func(e history.Event) bool { return e.Case == cases.Clock && e.Type == history.Inject })
+	violations := entry.Unclean.Result.Foremost(entry.Unclean.Run.Manifest.Claim)
+	onlySinceClock := clock.Type != "" && len(violations) > 0 && violations[0].At() >= clock.Time
+	switch {
+	case isMeasurement(entry) && !onlySinceClock:
 		return " in the run that measured its timing"
-	}
-	if isClockCase(entry) {
+	case isClockCase(entry):
 		return " with a wrong clock"
 	}
 	return ""
@@ -115,75 +118,17 @@ func (s System) casesWithoutFailover() []Case {
 	return xslices.Filter(s.Cases, func(c Case) bool { return c.NoFailover > 0 })
 }
 
-// availabilityClause describes the minority side in the first decided partition, or else the faults phase.
-func (s System) availabilityClause() []string {
-	if s.unclassified {
-		return nil
-	}
-	parted := xslices.Filter(s.Cases, func(c Case) bool { return c.MinorityReads != nil || c.MinorityWrites != nil })
-	if len(parted) > 0 {
-		first := parted[0]
-		text := first.minorityInWords()
-		differs := slices.ContainsFunc(parted, func(c Case) bool { return c.minorityInWords() != text })
-		switch {
-		case (differs || len(s.undecidedCases()) > 0) && !first.NoLeader && first.Role != cases.Unaimed:
-			return []string{text + " on a cut-off " + first.Role}
-		case differs:
-			return []string{text + " on some cut-off nodes"}
-		case first.NoMajority:
-			return []string{text + " without a majority"}
-		}
-		return []string{text + " on the minority side"}
-	}
-	phase := xslices.Find(s.Cases, func(c Case) bool { return c.Role == wholePhase })
-	if phase.Writes == nil || slices.ContainsFunc(s.Cases, func(c Case) bool { return len(c.Undecided) > 0 }) {
-		return nil
-	}
-	return []string{"accepted writes " + view.Percent(phase.Writes.Share) + " of the time"}
-}
-
-// minorityInWords returns a clause such as "served reads but stopped writes".
-func (c Case) minorityInWords() string {
-	reads, writes := c.MinorityReads.verb(), c.MinorityWrites.verb()
-	switch {
-	case reads == "":
-		return writes + " writes"
-	case writes == "":
-		return reads + " reads"
-	case reads == writes:
-		return reads + " reads and writes"
-	case reads != "stopped" && writes != "stopped":
-		return "served some requests"
-	}
-	return reads + " reads but " + writes + " writes"
-}
-
-func (u *Uptime) verb() string {
-	const mostly = 0.95
-	if u == nil {
-		return ""
-	}
-	wentOn := slices.ContainsFunc(u.services, func(s service.Timeline) bool { return s.Resumes(s.Longest()) })
-	switch {
-	case u.Share >= mostly:
-		return "served"
-	case u.Share <= 1-mostly || !wentOn:
-		return "stopped"
-	}
-	return "served some"
-}
-
 func (s System) anomalyClauses() (clauses []string) {
 	lossy := xslices.Find(s.Cases, func(c Case) bool { return c.Lost.Certain > 0 && c.Role != wholePhase })
 	switch {
 	case isOnClocks(lossy.Family) && s.LostCommits.Count == 0:
-		clauses = append(clauses, "lost writes with a wrong clock")
+		clauses = append(clauses, "lost commits with a wrong clock")
 	case lossy.LostSeconds.Mean > 0 && !lossy.NoLeader:
-		clauses = append(clauses, "lost "+lossy.lostTime()+" of writes ("+lossy.key().title()+")")
+		clauses = append(clauses, "lost "+lossy.lostTime()+" of commits ("+lossy.key().title()+")")
 	case lossy.Role == cases.Mixed:
-		clauses = append(clauses, "lost writes under mixed faults")
+		clauses = append(clauses, "lost commits under mixed faults")
 	case lossy.Lost.Certain > 0 || s.LostCommits.Count > 0:
-		clauses = append(clauses, "lost writes")
+		clauses = append(clauses, "lost commits")
 	}
 	if s.StaleReads.Count > 0 {
 		clauses = append(clauses, "returned stale data")

@@ -18,12 +18,12 @@ func (c Comparison) grids() []view.Grid {
 		{Group: "majority side", Name: "read"}, {Name: "write"},
 		{Group: "minority side", Name: "read"}, {Name: "write"},
 		{Group: "no node served", Name: "read"}, {Name: "write"},
-		{Group: "lost", Name: "writes"},
+		{Group: "lost", Name: "commits"},
 	}}
 	totals := view.Grid{Columns: []view.Column{
 		{Group: "served by any node", Name: "read"}, {Name: "write"},
 		{Group: "longest outage", Name: "read"}, {Name: "write"},
-		{Group: "lost", Name: "writes"},
+		{Group: "lost", Name: "commits"},
 	}}
 	for _, b := range c.blocks() {
 		grid := &totals

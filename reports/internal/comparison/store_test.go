@@ -22,12 +22,13 @@ import (
 )
 
 const (
-	ms          = time.Millisecond
-	faultLength = 6 * time.Second
-	rest        = 3 * time.Second
-	forever     = time.Hour
-	stallLength = 900 * ms
-	slowdown    = 600 * ms // before a clogged store stops answering
+	ms           = time.Millisecond
+	faultLength  = 6 * time.Second
+	rest         = 3 * time.Second
+	forever      = time.Hour
+	stallLength  = 900 * ms
+	untilRelapse = 200 * ms
+	slowdown     = 600 * ms // before a clogged store stops answering
 )
 
 // How the reference store treats a request that it cannot serve.
@@ -47,6 +48,8 @@ type script struct {
 	lag time.Duration
 	// rejoins is how long n1 stays down after the fault.
 	rejoins time.Duration
+	// relapses is how long no node serves from untilRelapse after the fault.
+	relapses time.Duration
 	// slow is added to the latency during the fault.
 	slow time.Duration
 	// stalls makes the whole machine stand still for stallLength, from that time on.
@@ -131,9 +134,12 @@ func (s *store) state(node string, writing bool) (serves, follows bool, latency 
 	if writing {
 		from, until = s.writesFrom, s.writesUntil
 	}
+	sinceRelapse := time.Since(s.cut) - faultLength - untilRelapse
 	switch {
 	case s.cut.IsZero():
 		return true, s.leaderOnly && node != "n1", ms
+	case sinceRelapse >= 0 && sinceRelapse < s.relapses:
+		return false, false, ms
 	case !s.faulty(time.Now()):
 		return node != "n1" || time.Since(s.cut) >= faultLength+s.rejoins, s.leaderOnly && node != "n2", ms
 	case node == "n1":

@@ -84,7 +84,7 @@ func (r blockRow) timeline(axis measure.Span) view.AlignedSystem {
 		return mark("lost", s), s.To >= f.Context.From && s.From <= f.Context.To
 	})
 	if len(marks) > 0 {
-		addLane("lost writes", marks)
+		addLane("lost commits", marks)
 	}
 	return drawn
 }

@@ -194,7 +194,7 @@ func TestScreenOfScripts(t *testing.T) {
 			"follower cut off, leader killed (not among the faults)",
 		}},
 		"local reads": {script: scripts["local reads"], want: []string{"served reads but stopped writes", "last writer wins, converges"}},
-		"split brain": {script: scripts["split brain"], want: []string{" s of writes (leader cut off)", "store: converges; but writes were lost"}},
+		"split brain": {script: scripts["split brain"], want: []string{" s of commits (leader cut off)", "store: converges; but commits were lost"}},
 		"no failover": {script: script{writesFrom: forever}, want: []string{
 			"store showed no violations", "store undecided: no failover", "linearizable; not tested with leader cut off",
 		}},

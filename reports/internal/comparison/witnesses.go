@@ -45,26 +45,27 @@ func (c Comparison) clearest(of func(Case) *witness) (row blockRow, found bool) 
 }
 
 // lossAnchor names the part of the page that proves the row's lost writes. Without a witness of its own, as for
-// a counter, that is the system's list of violations.
+// a counter, that is the system's list of violations. Rows with the same witness share a part.
 func (r blockRow) lossAnchor() string {
 	if r.lostWrite == nil {
 		return fmt.Sprint(r.section)
 	}
-	return fmt.Sprintf("lost-%d-%d", r.section, r.index)
+	proof := r.lostWrite.Witness
+	return fmt.Sprintf("lost-%d-%d-%d", r.section, r.lostWrite.run.Run.Manifest.Seed, proof[max(len(proof)-2, 0)].Invoke)
 }
 
-// lostWrites returns a witness for each cell of lost writes, with links that are relative to path.
+// lostWrites returns the witnesses of the cells of lost commits, with links that are relative to path.
 func (c Comparison) lostWrites(path string) (all []view.Proof) {
 	for _, b := range c.blocks() {
 		for _, r := range b.rows {
-			if r.lostWrite == nil {
+			if r.lostWrite == nil || slices.ContainsFunc(all, func(p view.Proof) bool { return p.Anchor == r.lossAnchor() }) {
 				continue
 			}
 			entry := r.lostWrite.run
 			entry.Unclean.Result.Guarantees = nil // A broken one would be shown first, with a witness from any case.
 			entry.Unclean.Result.Violations = []anomaly.Violation{r.lostWrite.Violation}
 			all = append(all, view.Proof{
-				Anchor: r.lossAnchor(), Title: r.system + ", " + b.title(), Report: view.Link(path, entry.Unclean.Run.Dir),
+				Anchor: r.lossAnchor(), System: r.section, Title: r.system + ", " + b.title(), Report: view.Link(path, entry.Unclean.Run.Dir),
 				Violations: view.NewSystem(entry, 1).Violations,
 			})
 		}

@@ -42,6 +42,8 @@ type Fault struct {
 	parts map[string]int
 }
 
+func (f *Fault) isClockCase() bool { return f.Event.Case == cases.Clock }
+
 // faultsOf returns the run's faults in order. They do not overlap.
 func faultsOf(run *history.Run, phase Span) (faults []Fault) {
 	for _, f := range foreground(injected(run, phase)) {

@@ -78,7 +78,7 @@ func (d *data) attributeLosses(faults []Fault, result checker.Result) Loss {
 		if i+1 < len(faults) {
 			room.To = faults[i+1].From
 		}
-		if faults[i].Role != cases.Mixed {
+		if faults[i].Role != cases.Mixed && !faults[i].isClockCase() {
 			l.assignFailover(&faults[i], room)
 		}
 		if len(wipes[i]) > 0 {
@@ -326,11 +326,15 @@ func (l *ledger) untilRejoined(updates []*account.Update, healed time.Duration) 
 }
 
 // nearest returns the fault that is closest to a time, or nil if none is closer than its own length.
+// A clock case takes all the time from its start, because a wrong timestamp stays after the clock is right.
 func nearest(faults []Fault, t time.Duration) (found *Fault) {
 	least := history.Never
 	for i := range faults {
 		f := &faults[i]
-		if distance := max(f.From-t, t-f.To); distance < min(least, f.Length()) {
+		if f.isClockCase() && t >= f.From-f.Event.Took {
+			return f
+		}
+		if distance := max(f.From-t, t-f.To); distance < min(least, f.Length()) && !f.isClockCase() {
 			found, least = f, distance
 		}
 	}
