@@ -50,7 +50,7 @@ func TestWorkersActOnTheUsersTest(t *testing.T) {
 		output += lines.Text() + "\n"
 	}
 	err = endless.Wait()
-	if endless.ProcessState.Exited() || !strings.HasPrefix(output, "FAIL: store has ") || !strings.Contains(output, "\nreproduce ") {
+	if endless.ProcessState.Exited() || !strings.HasPrefix(output, "store: FAIL (") || !strings.Contains(output, "\nFAIL: store has ") {
 		t.Errorf("the interrupted test ended with %v:\n%s", err, output)
 	}
 }

@@ -62,7 +62,7 @@ func (r *recovery) checkOutages() {
 			}
 		}
 	}
-	if !r.waited() || wait.Detail != "" || r.total {
+	if !r.waited() || wait.Detail != "" || r.total || r.failsNearlyAll() {
 		return
 	}
 	for _, k := range record.KeyOutages() {
@@ -78,6 +78,13 @@ func (r *recovery) checkOutages() {
 		}
 		return
 	}
+}
+
+// failsNearlyAll reports whether a violation has been found while every node failed most requests. Some key then goes unserved by chance.
+func (r *recovery) failsNearlyAll() bool {
+	const nearlyAll = 0.8
+	servesSome := func(s service.Share) bool { return s.Requests >= minUnanswered && s.Failed() < nearlyAll }
+	return len(r.violations) > 0 && !slices.ContainsFunc(service.SharesOf(r.run, service.Span{From: r.since, To: r.wait.Time}), servesSome)
 }
 
 // checkedParts returns the parts of a window without faults at whose ends a node must not have been failing for the limit: all
