@@ -60,10 +60,10 @@ func userModule(t *testing.T) (dir string, run func(command string, wantPass boo
 func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 	dir, run := userModule(t)
 	output := run("STORE_BUG=nosync go test -run TestStore", false, "FAIL: store has ", "-shrunk", " s  ok\n")
-	failure := output[strings.Index(output, "FAIL: store has "):strings.Index(output, "\nFAIL\n")]
-	const linesOfTesting = 2 // which name the test and its subtest
-	if strings.Count(failure, "\n") >= 20+linesOfTesting || strings.Count(failure, "FAIL: store") > 1 {
-		t.Errorf("the failure is too long, or repeats itself:\n%s", failure)
+	head := output[strings.Index(output, "FAIL: store has "):strings.Index(output, "--- FAIL: TestStore ")]
+	rest := output[strings.LastIndex(output, " store_test.go:"):strings.Index(output, "\nFAIL\n")]
+	if failure := head + rest; strings.Count(failure, "\n") >= 20 || strings.Count(output, "FAIL: store") > 1 {
+		t.Errorf("the failure is too long, or repeats itself:\n%s", output)
 	}
 	saved, _ := filepath.Glob(filepath.Join(dir, "testdata/rashomon/TestStore/*/*", seedFile))
 	if len(saved) == 0 {
@@ -81,7 +81,8 @@ func TestCheckSavesAFailureAndReplaysItUntilTheBugIsFixed(t *testing.T) {
 	if strings.Index(output, " s  ok\n") > strings.Index(output, "examining 1 finding") {
 		t.Fatalf("the witness was not printed before shrinking:\n%s", output)
 	}
-	manifest, err := history.ReadManifest(regexp.MustCompile(`(?m)^ +report +(.*)-shrunk.*$`).FindStringSubmatch(output)[1])
+	found, _ := filepath.Glob(filepath.Join(dir, "rashomon-runs", "store-register-2*"))
+	manifest, err := history.ReadManifest(found[0])
 	if err != nil {
 		t.Fatal(err)
 	}

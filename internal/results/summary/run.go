@@ -82,7 +82,11 @@ func Of(run *history.Run, result checker.Result) Summary {
 		s.addService(figures)
 	}
 	for _, note := range xslices.Distinct(result.Notes) {
-		s.Add("note", note)
+		if hasAdvice(note) {
+			s.Keep("note", note)
+		} else {
+			s.Add("note", note)
+		}
 	}
 	if violations := result.Foremost(claim); s.Verdict == Fail {
 		if len(violations) > 0 {

@@ -33,12 +33,17 @@ func lastOfWitness(texts []string, most, columns int) []string {
 	return append([]string{"    [… " + plural.Count(first, "earlier line") + "]"}, witnessBlock(texts[first:], columns)...)
 }
 
+// beforeAdvice is between the facts of a description and what the reader can do about them.
+const beforeAdvice = ". If "
+
+func hasAdvice(text string) bool { return strings.Contains(text, beforeAdvice) || strings.Contains(text, "; if ") }
+
 // abridge wraps a description into at most n lines, as Wrap does. It keeps the advice at its end, such as the line that
 // declares a defect intended.
 func abridge(first, rest, text string, n, columns int) []string {
 	leastFacts := min(n/2, 2) // lines
 	lines := Wrap(first, rest, text, columns)
-	end := strings.Index(text, ". If ")
+	end := strings.Index(text, beforeAdvice)
 	if end < 0 {
 		end = strings.LastIndex(text, ". ")
 	}
