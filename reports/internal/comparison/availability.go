@@ -49,7 +49,11 @@ func sideInWords(reads, writes phrase) string {
 	case reads.verb == writes.verb:
 		return reads.verb + " reads" + reads.when + " and writes" + writes.when
 	}
-	return reads.verb + " reads" + reads.when + " but " + writes.verb + " writes" + writes.when
+	conjunction := " and "
+	if reads == servedThroughout || writes == servedThroughout {
+		conjunction = " but "
+	}
+	return reads.verb + " reads" + reads.when + conjunction + writes.verb + " writes" + writes.when
 }
 
 // sidesInWords describes the minority side of a partition, and what the majority did not serve throughout.

@@ -20,21 +20,22 @@ const (
 	witnessLines = 3
 )
 
-// briefText returns what the compare command prints by default. To fit the screen, it leaves out the blank lines, or if
-// that is not enough, the least important cases until only one is left.
+// briefText returns what the compare command prints by default. To fit the screen, it leaves out the blank lines, and if
+// that is not enough, also the least important cases until only one is left.
 func (c Comparison) briefText() string {
 	var table view.Grid
 	if grids := c.grids(); len(grids) > 0 {
 		table = grids[0]
 	}
-	text := c.briefWith(table, len(table.Sections))
-	if dense := strings.ReplaceAll(text, "\n\n", "\n"); !fits(text) && fits(dense) {
-		return dense
+	for shown := len(table.Sections); ; shown-- {
+		text := c.briefWith(table, shown)
+		if dense := strings.ReplaceAll(text, "\n\n", "\n"); !fits(text) && fits(dense) {
+			return dense
+		}
+		if fits(text) || shown <= 1 {
+			return text
+		}
 	}
-	for shown := len(table.Sections) - 1; shown > 0 && !fits(text); shown-- {
-		text = c.briefWith(table, shown)
-	}
-	return text
 }
 
 func fits(text string) bool { return strings.Count(text, "\n") <= briefLines }

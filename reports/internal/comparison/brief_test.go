@@ -41,7 +41,7 @@ func TestBriefTextAndPageShowWitnesses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	order := `(?s)class="sentences".*id="times".*<td class="bad"><a href="#lost-0-0">.*id="claims".*<td>stale read, lost commit</td>.*id="lost-0-0">store, leader cut off`
+	order := `(?s)class="sentences".*id="times".*<td class="bad"><a href="#lost-0-1-\d+">.*id="claims".*<td>stale read, lost commit</td>.*id="lost-0-1-\d+">store, leader cut off`
 	if !regexp.MustCompile(order).MatchString(html.String()) {
 		t.Errorf("the page does not match %s", order)
 	}
@@ -69,7 +69,7 @@ func TestBriefTextLeavesOutCasesThatDoNotFit(t *testing.T) {
 		system.Cases = append(system.Cases, another)
 	}
 	text := c.briefText()
-	want := regexp.MustCompile(`(?s)\nleader cut off\n.*\d+ more\s+cases\.\n\nA stale read.*A lost commit`)
+	want := regexp.MustCompile(`(?s)\nleader cut off\n.*\d+ more\s+cases\.\n+A stale read.*A lost commit`)
 	if lines := strings.Count(text, "\n"); lines > briefLines || lines < briefLines-2 || !want.MatchString(text) {
 		t.Errorf("want about %d lines that match %s, got %d:\n%s", briefLines, want, lines, text)
 	}
