@@ -77,7 +77,7 @@ func (p *Pacer) Start(began time.Duration, leaders *leading.Query, s Source) {
 		Limit: p.Limits.Failover(), LimitText: p.Limits.Describe("Failover", p.Limits.Failover()),
 		Recovery: patience, Timeout: p.Measured.Timeout, Waits: p.Waits, Kinds: s.Kinds(),
 		Stateless: p.Stateless, HasLeader: p.leaders != nil, NoFailover: p.NoFailover,
-		Cuts: p.Cuts, Observe: !p.Limits.Virtual,
+		Cuts: p.Cuts, Observe: !p.Limits.Virtual, RealTime: !p.Limits.Virtual,
 	})
 	if p.leaders != nil {
 		pacer.Leaders(0, 0, p.leaders.Healthy)

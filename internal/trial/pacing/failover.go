@@ -38,6 +38,8 @@ type disruption struct {
 	// These are the last updates through the unaffected nodes that were served, and that failed.
 	updated, failed time.Duration
 	failures        int // of updates through those
+	// These are the last updates that a victim served, and that failed at one.
+	victimUpdated, victimFailed time.Duration
 
 	// These follow a fault that hit a leader.
 	unchanged time.Duration // the start of the last query that found no new leader
@@ -221,6 +223,7 @@ func (p *Pacer) Completed(o *history.Operation) (failovers []history.Event) {
 		counts = updates && request.Outcome == opclass.Served
 	}
 	for _, d := range p.active {
+		d.noteVictims(o, counts, updates || !hasUpdates)
 		if !p.observes(d) || !d.survivable || d.failedOver > 0 || o.Invoke < d.injected || slices.Contains(d.fault.Nodes, o.Node) {
 			continue
 		}
@@ -247,6 +250,25 @@ func (p *Pacer) Completed(o *history.Operation) (failovers []history.Event) {
 		}
 	}
 	return failovers
+}
+
+// noteVictims takes note of an operation that a victim has served, or that has failed at one although it could have shown that.
+func (d *disruption) noteVictims(o *history.Operation, served, relevant bool) {
+	atVictim := slices.Contains(d.fault.Nodes, o.Node)
+	switch {
+	case served && (atVictim || slices.Contains(d.fault.Nodes, o.ServedBy)):
+		d.victimUpdated = o.Complete
+	case relevant && atVictim && !served:
+		d.victimFailed = o.Complete
+	}
+}
+
+// hitsOnlyFollowers reports whether the other nodes have long served every update, and the victims none. No failover can then come.
+func (d *disruption) hitsOnlyFollowers(now time.Duration) bool {
+	since := now - minHold
+	othersServe := d.updated > since && d.failed < since
+	victimsDoNot := d.victimFailed > since && d.victimUpdated < since
+	return d.injected < since && othersServe && victimsDoNot
 }
 
 // shardFails reports whether the updates of some key still fail soon after an election, so that an

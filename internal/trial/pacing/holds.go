@@ -163,6 +163,9 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		} else if p.mayNotFailOver(now, d) {
 			p.outlastStandstill(now, d, w, allowed)
 		}
+		if blind && p.config.RealTime && d.resumed == 0 && d.hitsOnlyFollowers(now) {
+			w.limit = min(w.limit, now-w.began)
+		}
 		if blind && now >= w.began+w.limit && !p.inOutage(now, d) {
 			w.reason = "none was needed, because the other nodes kept serving"
 		}

@@ -79,6 +79,8 @@ type Config struct {
 	Cuts bool
 	// Observe means that failovers are recorded even if the schedule is not paced.
 	Observe bool
+	// RealTime means that the user waits as long as the schedule does.
+	RealTime bool
 }
 
 // A Pacer decides when a fault schedule waits. Its methods may be called concurrently, but

@@ -22,7 +22,9 @@ type step struct {
 	elects  time.Duration // n2 or n3 takes over the victim's shards
 	commits time.Duration // updates succeed again; negative means that they never stop
 	deposed bool          // until then, updates are redirected to the victim, which acknowledges them
-	restart time.Duration // from the heal until the system serves
+	// asked means that clients also try the victim, and keepsServing that it acknowledges their updates.
+	asked, keepsServing bool
+	restart             time.Duration // from the heal until the system serves
 }
 
 // play runs a script in which each fault is planned to last 1 s, with 1 s between faults. It returns
@@ -69,6 +71,13 @@ func play(config Config, leaders []Leadership, script []step) (lines []string, m
 		}
 		config.Ledger.Observe(&o, nil, config.Timeout)
 		note(p.Completed(&o))
+		if s := current; s != nil && s.asked {
+			o.Node, o.Outcome = s.victim, history.Info
+			if s.keepsServing {
+				o.Outcome = history.OK
+			}
+			note(p.Completed(&o))
+		}
 	}
 	pace := func(next history.Event) {
 		for range 50 {
@@ -236,6 +245,18 @@ func TestScripts(t *testing.T) {
 				2: kill lasted 9 s
 				3: waited 45 s for failover none was needed, because the other nodes kept serving
 				3: partition lasted 46 s`,
+		},
+		"in real time, a guess ends when it has hit only a follower": {
+			config: Config{RealTime: true},
+			script: []step{{family: "partition", victim: "n2", commits: available, asked: true}},
+			want: `1: waited 4 s for failover none was needed, because the other nodes kept serving
+				1: partition lasted 5 s`,
+		},
+		"but not if the victim may be a leader": {
+			config: Config{RealTime: true},
+			script: []step{{family: "partition", victim: "n2", commits: available, asked: true, keepsServing: true}},
+			want: `1: waited 45 s for failover none was needed, because the other nodes kept serving
+				1: partition lasted 46 s`,
 		},
 		"waits for failovers leave those for service alone": {
 			leaders: one,
