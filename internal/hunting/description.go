@@ -156,6 +156,10 @@ func (r Result) describeFinding(f Finding) describedFinding {
 	d := describedFinding{Finding: f, headline: fmt.Sprintf("%s, %s: %s of %s", f.Title(), status, plural.Digits(f.Seeds), plural.Count(r.Trials, "seed"))}
 	d.notes.add("finding", f.ID)
 	d.notes.add("last fault", strings.Join(counted(f.LastFaults, "seed"), ", "))
+	d.notes.add("not finished", f.unfinished)
+	if f.similar.Counted() {
+		d.notes.add("similar runs", f.similar.Best().String()+" fail")
+	}
 	for _, other := range f.Others {
 		d.notes.add("also seen as", fmt.Sprintf("%s, with seed %d, in %s", other.Title(), other.Trial.Seed, other.Dir))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/rashomon-io/rashomon/internal/base/plural"
 	"github.com/rashomon-io/rashomon/internal/base/shellwords"
 	"github.com/rashomon-io/rashomon/internal/base/xslices"
+	"github.com/rashomon-io/rashomon/internal/trial/cause"
 )
 
 // maxReasons is the number of reasons of each kind that a summary lists.
@@ -26,7 +27,7 @@ func (d Description) Text(program string) string {
 	var b strings.Builder
 	b.WriteString(d.overview())
 	for _, f := range d.findings {
-		oneline.Fprintf(&b, "\n%s, first found after %.1f s\n    %s\n", f.headline, f.FoundAfter.Seconds(), f.Violation.Sentence)
+		oneline.Fprintf(&b, "\n%s, first found after %.1f s\n    %s\n", f.headline, f.FoundAfter.Seconds(), cause.WithoutAdvice(f.Violation))
 		for _, row := range slices.Concat(f.notes, f.nextSteps(program)) {
 			oneline.Fprintf(&b, "    %-13s  %s\n", row.Label, row.Text)
 		}

@@ -21,6 +21,11 @@ const (
 	blameOther
 )
 
+// WithoutAdvice returns the sentence of a violation without the parts that depend on its cause.
+func WithoutAdvice(v anomaly.Violation) string {
+	return strings.Replace(strings.Replace(v.Sentence, v.IfCrashed, "", 1), v.IfLate, "", 1)
+}
+
 // advice returns those of the violation's sentences for a certain cause that its cause has not ruled out.
 func (s *scene) advice() string {
 	v := s.violation

@@ -92,10 +92,7 @@ func (q *Inquiry) Describe(v anomaly.Violation) Statement {
 		return Statement{Sentence: v.Sentence}
 	}
 	scene := q.sceneOf(v)
-	s := Statement{Sentence: v.Sentence, Rows: scene.rows(), Advice: scene.advice()}
-	for _, part := range []string{v.Circumstances, v.IfCrashed, v.IfLate} {
-		s.Sentence = strings.Replace(s.Sentence, part, "", 1)
-	}
+	s := Statement{Sentence: strings.Replace(WithoutAdvice(v), v.Circumstances, "", 1), Rows: scene.rows(), Advice: scene.advice()}
 	if changes := scene.changes(); changes != "" {
 		s.Rows = append(s.Rows, Row{changed, changes})
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"strings"
 
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
@@ -62,12 +61,14 @@ func WriteViolations(w io.Writer, entry Cleaned, limit int) {
 	violations, all := entry.Violations(limit)
 	for i, violation := range violations {
 		fmt.Fprintln(w)
-		for _, advice := range []string{violation.unclean.IfCrashed, violation.unclean.IfLate} {
-			violation.Sentence = strings.Replace(violation.Sentence, advice, "", 1)
-		}
+		violation.Sentence = Clean(statement.WithoutAdvice(violation.unclean), limits["Violation.Sentence"])
 		WriteViolation(w, entry, violation)
 		if i == 0 {
-			for _, row := range statement.Of(entry.Unclean.Run, violation.unclean).RowsWithAdvice() {
+			rows := statement.Of(entry.Unclean.Run, violation.unclean).RowsWithAdvice()
+			if id := statement.Identity(entry.Unclean.Run, violation.unclean); id != "" {
+				rows = append(rows, statement.Row{Label: "finding", Text: id})
+			}
+			for _, row := range rows {
 				oneline.Fprintf(w, "%-14s %s\n", row.Label, Clean(row.Text, 400))
 			}
 		}
