@@ -72,9 +72,11 @@ func TestBackgroundFaultsMoveWithPacing(t *testing.T) {
 			if next.Type == history.Inject {
 				return 0
 			}
+			f.mu.Lock()
 			if len(f.clocks) == 0 {
 				t.Errorf("all clocks are right when fault %d is held", next.Fault)
 			}
+			f.mu.Unlock()
 			time.Sleep(time.Minute)
 			return time.Minute
 		}
