@@ -39,11 +39,11 @@ var endings = map[string]ending{
 	"drained/correct":   {roles: overStore, nemesis: "kill:n3", want: "PASS"},
 	"drained/duplicate": {behavior: "twice", roles: overStore, nemesis: "kill:n3", want: "FAIL", says: "check failed"},
 
-	"replicas/writable":           {behavior: "local", nemesis: "kill:n3", want: "PASS"},
+	"replicas/writable":           {behavior: "local", nemesis: "kill:n3", want: "FAIL", says: "add leader-only: true"},
 	"replicas/writable,parallel":  {behavior: "local", parallel: 3, nemesis: "kill:n3", want: "FAIL", says: "add leader-only: true"},
 	"replicas/writable,declared":  {behavior: "local", parallel: 3, keys: object{"leader-only": true}, nemesis: "kill:n3", want: "PASS"},
 	"replicas/read-only,parallel": {behavior: "read-only", parallel: 3, nemesis: "kill:n3", want: "PASS", says: "races between nodes"},
-	"replicas/writable,roles":     {behavior: "local", roles: primaryAndRest, nemesis: "kill:n3", want: "PASS"},
+	"replicas/writable,roles":     {behavior: "local", roles: primaryAndRest, nemesis: "kill:n3", want: "FAIL", says: "add leader-only: true"},
 	"replicas/read-only":          {behavior: "read-only", nemesis: "kill:n3", want: "PASS", says: "not tried at each node"},
 	"peers/correct":               {nemesis: "kill:n3", want: "PASS"},
 	"peers/one-repeats,parallel":  {behavior: "n3-twice", parallel: 3, nemesis: "kill:n2", want: "FAIL", says: "The load ran at several nodes"},
@@ -52,7 +52,7 @@ var endings = map[string]ending{
 
 	"helper/set-up-port": {behavior: "set-up", nodes: 2, roles: withHelper, nemesis: "kill:n2", want: "FAIL", says: "give its role a health check"},
 	"helper/locks-up":    {behavior: "locks-up", nodes: 2, roles: withHelper, nemesis: "kill:n2", want: "FAIL", says: "n2 was up before"},
-	"peers/never-listen": {behavior: "set-up", nemesis: "kill:n3", want: "FAIL", says: "n3 was up before"},
+	"peers/never-listen": {behavior: "set-up", nemesis: "kill:n3", want: "FAIL", says: "A port of n3 was closed"},
 
 	"final-restart/jobs":         {client: true, nodes: 1, keys: jobs, nemesis: "kill", want: "PASS"},
 	"final-restart/stuck-jobs":   {behavior: "sweeps", client: true, nodes: 1, keys: jobs, nemesis: "kill", want: "FAIL", says: "never done"},
