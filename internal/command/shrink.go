@@ -107,6 +107,7 @@ func (s *shrinkFlags) run(command *cobra.Command, dir string) error {
 	brief.Reason = fmt.Sprintf("the violation (%s) still occurs with %s", name, result.To)
 	if brief.Verdict == summary.Fail {
 		brief.Show(result.Run, result.Violation)
+		brief.Advice = "" // The failure has given it, and the rows about shrinking need the room.
 	} else {
 		brief.Reason += "; the claim allows it"
 	}

@@ -36,7 +36,9 @@ func lastOfWitness(texts []string, most, columns int) []string {
 // beforeAdvice is between the facts of a description and what the reader can do about them.
 const beforeAdvice = ". If "
 
-func hasAdvice(text string) bool { return strings.Contains(text, beforeAdvice) || strings.Contains(text, "; if ") }
+func hasAdvice(text string) bool {
+	return strings.Contains(text, beforeAdvice) || strings.Contains(text, "; if ")
+}
 
 // abridge wraps a description into at most n lines, as Wrap does. It keeps the advice at its end, such as the line that
 // declares a defect intended.

@@ -14,7 +14,7 @@ func TestSentencesAgreeWithTheCells(t *testing.T) {
 		"store served reads but stopped writes after 4.5 s on the minority side, resumed writes after 2.0 s on the majority side,": {
 			readsUntil: forever, writesUntil: 4500 * ms, writesFrom: 2 * time.Second,
 		},
-		"store served reads and writes on the minority side, lost":                              {readsUntil: forever, writesUntil: forever, noFailover: true},
+		"store served reads and writes on the minority side, lost":                                  {readsUntil: forever, writesUntil: forever, noFailover: true},
 		"store stopped reads and writes on the minority side, stopped writes on the majority side,": {writesFrom: forever, noFailover: true},
 	} {
 		s.failure = refuses
