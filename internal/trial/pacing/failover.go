@@ -263,9 +263,11 @@ func (d *disruption) noteVictims(o *history.Operation, served, relevant bool) {
 	}
 }
 
-// hitsOnlyFollowers reports whether the other nodes have long served every update, and the victims none. No failover can then come.
-func (d *disruption) hitsOnlyFollowers(now time.Duration) bool {
-	since := now - minHold
+// hitsOnlyFollowers reports whether the other nodes have served every update for a while, and the victims none. No failover can
+// then come. That lasts several client timeouts, so a request that hangs has failed by then.
+func (d *disruption) hitsOnlyFollowers(now, timeout time.Duration) bool {
+	const least, timeouts = 2 * time.Second, 4
+	since := now - max(least, timeouts*timeout)
 	othersServe := d.updated > since && d.failed < since
 	victimsDoNot := d.victimFailed > since && d.victimUpdated < since
 	return d.injected < since && othersServe && victimsDoNot

@@ -163,7 +163,7 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		} else if p.mayNotFailOver(now, d) {
 			p.outlastStandstill(now, d, w, allowed)
 		}
-		if blind && p.config.RealTime && d.resumed == 0 && d.hitsOnlyFollowers(now) {
+		if blind && p.config.RealTime && d.resumed == 0 && d.hitsOnlyFollowers(now, p.config.Timeout) {
 			w.limit = min(w.limit, now-w.began)
 		}
 		if blind && now >= w.began+w.limit && !p.inOutage(now, d) {

@@ -249,8 +249,8 @@ func TestScripts(t *testing.T) {
 		"in real time, a guess ends when it has hit only a follower": {
 			config: Config{RealTime: true},
 			script: []step{{family: "partition", victim: "n2", commits: available, asked: true}},
-			want: `1: waited 4 s for failover none was needed, because the other nodes kept serving
-				1: partition lasted 5 s`,
+			want: `1: waited 1 s for failover none was needed, because the other nodes kept serving
+				1: partition lasted 2 s`,
 		},
 		"but not if the victim may be a leader": {
 			config: Config{RealTime: true},
