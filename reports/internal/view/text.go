@@ -6,6 +6,7 @@ import (
 	"io"
 	"path/filepath"
 
+	"github.com/rashomon-io/rashomon/checker"
 	"github.com/rashomon-io/rashomon/harness/history"
 	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/base/textfile"
@@ -65,7 +66,8 @@ func WriteViolations(w io.Writer, entry Cleaned, limit int) {
 		WriteViolation(w, entry, violation)
 		if i == 0 {
 			rows := statement.Of(entry.Unclean.Run, violation.unclean).RowsWithAdvice()
-			if id := statement.Identity(entry.Unclean.Run, violation.unclean); id != "" {
+			failed := entry.Result.AsClaimed == checker.NotAsClaimed
+			if id := statement.Identity(entry.Unclean.Run, violation.unclean); failed && id != "" {
 				rows = append(rows, statement.Row{Label: "finding", Text: id})
 			}
 			for _, row := range rows {
