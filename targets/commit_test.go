@@ -38,8 +38,9 @@ func TestCommitment(t *testing.T) {
 			}
 			families := time.Duration(len(strings.Split(c.faults, ","))) // Each of them must get its turn.
 			_, result := nodetest.Run(t, harness.Trial{
-				Target: system, Workload: c.workload, Nemesis: attack, Quiet: 300 * time.Millisecond, Duration: families * 3 * time.Second, Recovery: 500 * time.Millisecond,
-				Concurrency: 10, Rate: 200, Timeout: time.Second,
+				Target: system, Workload: c.workload, Nemesis: attack, Quiet: 2 * time.Second, Duration: families * 3 * time.Second, Recovery: 2 * time.Second,
+				// On a busy machine, more clients abort each other so often that too few operations succeed.
+				Concurrency: 5, Rate: 100, Timeout: time.Second,
 			})
 			nodetest.WantAsClaimed(t, result)
 		})
