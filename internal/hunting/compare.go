@@ -191,8 +191,6 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, outcome 
 			runs = append(runs, s.measured.saved...)
 		}
 		results[i].Interrupted = ctx.Err() != nil
-		s.search.examine(ctx, results[i].Findings)
-		s.saveFindings(results[i].Findings)
 	}
 	if !slices.ContainsFunc(results, func(r Result) bool { return r.Conformance() == checker.NotAsClaimed }) {
 		sides[0].relay.endIfSkipped()
@@ -200,6 +198,7 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, outcome 
 	command := sides[0].shortCommand(seedFlag, fmt.Sprint(sides[0].search.firstSeed))
 	summary, err := runreport.WriteComparison(dir, command, runs)
 	if summary == "" {
+		reportSides(ctx, sides, results)
 		return err
 	}
 	if slices.ContainsFunc(sides, func(s *side) bool { return worker.IsVirtual(s.trial.World) != worker.IsVirtual(sides[0].trial.World) }) {
@@ -218,10 +217,18 @@ func reportComparison(ctx context.Context, t testing.TB, sides []*side, outcome 
 	if err != nil {
 		t.Errorf("%v; set System.Faults to faults that the worlds of all systems support", err)
 	}
+	reportSides(ctx, sides, results)
+	return nil
+}
+
+// reportSides examines, saves and reports the failure of one side after another.
+func reportSides(ctx context.Context, sides []*side, results []Result) {
 	for i, s := range sides {
+		s.t.Helper()
 		if results[i].Conformance() != checker.AsClaimed {
+			s.search.announceAndExamine(ctx, &results[i])
+			s.saveFindings(results[i].Findings)
 			s.report(ctx, s.search, results[i])
 		}
 	}
-	return nil
 }

@@ -72,7 +72,8 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 			saved := summary.Row{Label: "saved in", Text: relative(finding.SavedDir) + " (commit it as a regression test)"}
 			s.Kept = slices.Insert(s.Kept, 0, saved)
 			if finding.Checked && worker.IsVirtual(c.trial.World) && !finding.similar.Sufficient() {
-				s.Kept = slices.Insert(s.Kept, 1, summary.Row{Label: "before a fix", Text: "run the test again; too few similar runs have failed to confirm one"})
+				count := summary.Row{Label: "before a fix", Text: "run the test again; too few similar runs have failed to confirm one"}
+				s.Kept = slices.Insert(s.Kept, 1, count)
 			}
 		}
 	}

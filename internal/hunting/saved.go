@@ -136,8 +136,11 @@ func (c *checkCall) replayInItsWorld(ctx context.Context, s *search, saved *fail
 func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.Run, dir string) (_ Result, failed bool, _ error) {
 	c.t.Helper()
 	fixed, err := saved.IsFixed()
-	if err != nil {
-		return Result{}, false, fmt.Errorf("cannot tell whether the saved failure %s is fixed; restore or delete this file: %w", relative(dir), err)
+	switch {
+	case errors.Is(err, fileversion.ErrNewer):
+		return Result{}, false, fmt.Errorf("cannot replay the saved failure %s: %w", relative(dir), err)
+	case err != nil:
+		return Result{}, false, fmt.Errorf("the record of the fix of %s is damaged; restore or delete it: %w", relative(dir), err)
 	}
 	replays := saved.Replays()
 	if fixed && !s.workers.Virtual {
@@ -155,16 +158,7 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 	case failsOtherwise(saved, result):
 		return c.confirmSaved(ctx, s, saved, result)
 	case result.Conformance() == checker.NotAsClaimed:
-		saved.Warn("withdraw the fix of", failedrun.MarkUnfixed(dir))
-		result.Findings[0].SavedDir = dir
-		if !saved.Similar.Sufficient() && s.workers.Virtual { // while the bug is there to be counted
-			saved.Warn("count the similar runs of", saved.Count(checkShrink/2, checkShrink))
-		}
-		result.Findings[0].similar = saved.Similar
-		brief := c.summarize(ctx, result)
-		brief.Reason = fmt.Sprintf("%s still has a saved failure (%s)", result.Target, strings.Join(result.Unexpected, ", "))
-		c.print(ctx, brief)
-		return result, true, nil
+		return c.reportRecurrence(ctx, s, saved, dir, result), true, nil
 	case result.Interrupted:
 		return result, false, fmt.Errorf("cannot replay %s: %s", relative(dir), whyInterrupted(ctx))
 	case len(result.NotRun) > 0:
@@ -185,6 +179,27 @@ func (c *checkCall) replayOne(ctx context.Context, s *search, saved *failedrun.R
 	return c.confirmSaved(ctx, s, saved, result)
 }
 
+// reportRecurrence fails the test for the saved failure in dir, which no longer counts as fixed.
+func (c *checkCall) reportRecurrence(ctx context.Context, s *search, saved *failedrun.Run, dir string, result Result) Result {
+	c.t.Helper()
+	result.Findings[0].SavedDir = dir
+	describe := func() summary.Summary {
+		brief := c.summarize(ctx, result)
+		brief.Reason = fmt.Sprintf("%s still has a saved failure (%s)", result.Target, strings.Join(result.Unexpected, ", "))
+		return brief
+	}
+	if err := failedrun.MarkUnfixed(dir); err != nil {
+		c.t.Errorf("delete %s, or the next fix will not be confirmed: %s", failedrun.FixedFile, oneline.Error(err))
+	}
+	if !saved.Similar.Sufficient() && s.workers.Virtual { // while the bug is there to be counted
+		result.announced = c.announce(describe())
+		saved.Warn("count the similar runs of", saved.Count(checkShrink/2, checkShrink))
+	}
+	result.Findings[0].similar = saved.Similar
+	c.print(ctx, describe())
+	return result
+}
+
 // confirmSaved confirms the fix of a saved failure, and records that for later tests.
 func (c *checkCall) confirmSaved(ctx context.Context, s *search, saved *failedrun.Run, replayed Result) (_ Result, failed bool, _ error) {
 	c.t.Helper()
@@ -196,7 +211,8 @@ func (c *checkCall) confirmSaved(ctx context.Context, s *search, saved *failedru
 		if err := saved.MarkFixed(check); err != nil {
 			brief.Add("not recorded", "the next test confirms the fix again: "+oneline.Error(err))
 		} else {
-			brief.Add("recorded in", filepath.Join(relative(saved.Dir), failedrun.FixedFile)+" (commit it, so that later tests only replay the failure)")
+			record := filepath.Join(relative(saved.Dir), failedrun.FixedFile)
+			brief.Add("recorded in", record+" (commit it, so that later tests only replay the failure)")
 		}
 	}
 	c.print(ctx, brief)
