@@ -153,7 +153,9 @@ const maxTracedRun = time.Minute
 
 // isTraced reports whether a run that took so long is replayed for its cause.
 func isTraced(command *cobra.Command, trial harness.Trial, result checker.Result, took time.Duration) bool {
-	return result.AsClaimed == checker.NotAsClaimed && worker.IsVirtual(trial.World) && took <= maxTracedRun && command.Context().Err() == nil
+	failed, interrupted := result.AsClaimed == checker.NotAsClaimed, command.Context().Err() != nil
+	replaysQuickly := worker.IsVirtual(trial.World) && took <= maxTracedRun
+	return failed && replaysQuickly && !interrupted
 }
 
 // announceBriefly names a failed run whose verdict depends on the check of a fix.

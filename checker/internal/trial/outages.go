@@ -32,10 +32,6 @@ func (r *recovery) checkOutages() {
 	if !r.waited() && end <= limit || !unansweredSince(run, 0) {
 		return
 	}
-	add := func(key string, at time.Duration, text string) {
-		text += "." + raiseRecovery + allowAdvice(run, defaults.ComesBack, anomaly.NoRecovery)
-		r.violations = slices.Insert(r.violations, 0, anomaly.Violation{Anomaly: anomaly.NoRecovery, Key: key, Time: at, Sentence: text})
-	}
 	record := service.Of(run)
 	for _, w := range calm.FaultFree(run) {
 		if r.waited() || wait.Mode == driverrun.WaitMode { // That wait has decided the rest. For drivers, it begins after their last run.
@@ -45,24 +41,36 @@ func (r *recovery) checkOutages() {
 			continue
 		}
 		if what, outage, found := firstLongOutage(run, record, w.Span, limit); found {
-			add(outage.Key, outage.To, fmt.Sprintf("The system did not recover within %v: from %s on, no fault was active and all nodes were running, but %s for %s%s",
+			r.addOutage(outage.Key, outage.To, fmt.Sprintf("The system did not recover within %v: from %s on, no fault was active and all nodes were running, but %s for %s%s",
 				limit, timespan.InSeconds(outage.From), what, timespan.InSeconds(outage.Length()), exampleError(run, outage)))
 			return
 		}
 		for _, part := range checkedParts(run, w.Span, limit) {
 			if lapse, found := longLapse(run, part, limit); found {
 				when := fmt.Sprintf(" in the %v before %s, while all nodes were running and all links were up", limit, timespan.InSeconds(part.To))
-				add("", min(lapse.Last.From, part.To-1), describeKind(lapse, when))
+				r.addOutage("", min(lapse.Last.From, part.To-1), describeKind(lapse, when))
 				return
 			}
 			if share, found := longFaltering(run, part, limit); found {
-				add("", part.To-1, fmt.Sprintf("%s did not recover within %v, while all nodes were running and all links were up: %s",
+				r.addOutage("", part.To-1, fmt.Sprintf("%s did not recover within %v, while all nodes were running and all links were up: %s",
 					cmp.Or(share.Node, "The system"), limit, describeShare(share, "it")))
 				return
 			}
 		}
 	}
-	if !r.waited() || wait.Detail != "" || r.total || r.failsNearlyAll() {
+	r.checkKeys(record)
+}
+
+func (r *recovery) addOutage(key string, at time.Duration, text string) {
+	text += "." + raiseRecovery + allowAdvice(r.run, defaults.ComesBack, anomaly.NoRecovery)
+	r.violations = slices.Insert(r.violations, 0, anomaly.Violation{Anomaly: anomaly.NoRecovery, Key: key, Time: at, Sentence: text})
+}
+
+// checkKeys adds a key that still failed when the harness stopped waiting, unless more than single keys failed.
+func (r *recovery) checkKeys(record *service.Record) {
+	run, wait := r.run, r.wait
+	nodesFail := wait.Detail != "" || r.total
+	if !r.waited() || nodesFail || r.failsNearlyAll() {
 		return
 	}
 	for _, k := range record.KeyOutages() {
@@ -74,7 +82,7 @@ func (r *recovery) checkOutages() {
 		if r.excused("") || slices.ContainsFunc(run.Nodes(), r.excused) {
 			r.gaps = append(r.gaps, text+".")
 		} else {
-			add(k.Key, wait.Time, text)
+			r.addOutage(k.Key, wait.Time, text)
 		}
 		return
 	}

@@ -72,7 +72,8 @@ func restartNote(run *history.Run, v anomaly.Violation) (note string) {
 		if e.Reason != "" || !followsInFinalReads(run, v, e) {
 			continue
 		}
-		note += fmt.Sprintf(" All nodes%s had %s and restarted at %s, to check what they had stored.", exceptSpared(run), howEnded(e, "been killed"), timespan.InSeconds(e.Time-e.Took))
+		note += fmt.Sprintf(" All nodes%s had %s and restarted at %s, to check what they had stored.",
+			exceptSpared(run), howEnded(e, "been killed"), timespan.InSeconds(e.Time-e.Took))
 		if v.Anomaly == anomaly.LostCommit && run.Manifest.LeaderOnly {
 			note += " If the update is still in their logs, the new leader serves reads before it has committed those."
 		}

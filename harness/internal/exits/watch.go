@@ -191,10 +191,11 @@ func tooEarly(node cluster.Node, exits []string, allExited bool) error {
 		err = fmt.Errorf("%w; its last start ended with %s", err, last)
 	}
 	restarts := plural.Count(len(exits)-1, "restart")
+	const setting = "start-restarts, or StartRestarts in Go"
 	if allExited {
-		return fmt.Errorf("%w; every node has exited again and again, so it got only %s (if they need more time, set start-restarts, or StartRestarts in Go)", err, restarts)
+		return fmt.Errorf("%w; every node has exited again and again, so it got only %s (if they need more time, set %s)", err, restarts, setting)
 	}
-	return fmt.Errorf("%w; gave up after %s (if it only needs more time, raise start-restarts, or StartRestarts in Go)", err, restarts)
+	return fmt.Errorf("%w; gave up after %s (if it only needs more time, raise %s)", err, restarts, setting)
 }
 
 // Begin says that the cluster serves now. It returns the error of a node that ended

@@ -24,7 +24,11 @@ const (
 var (
 	escapeMessage  = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
 	escapeProperty = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
-	escapeMarkdown = strings.NewReplacer("<", "&lt;", "&", "&amp;", "|", `\|`, "*", `\*`, "_", `\_`, "`", "\\`", "[", `\[`, "!", `\!`, "~", `\~`, `\`, `\\`)
+	escapeMarkdown = strings.NewReplacer(
+		"<", "&lt;", "&", "&amp;", // HTML
+		"*", `\*`, "_", `\_`, "~", `\~`, "`", "\\`", // styles
+		"[", `\[`, "!", `\!`, "|", `\|`, `\`, `\\`,
+	)
 )
 
 // Annotate writes the line that shows a message beside the change. Like other output, it ignores write errors.

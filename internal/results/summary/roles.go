@@ -61,7 +61,8 @@ func persistenceAdvice(run *history.Run, v anomaly.Violation) string {
 		}
 		restarted := marks.RowOf(f.Of()).Restarts() && slices.ContainsFunc(f.Nodes, t.IsDependency)
 		if restarted && first < f.End && f.End < last {
-			return fmt.Sprintf("The dependency %s restarted at %s, between these operations. If it stores this data, check that it persists it in the node's data directory or a volume.",
+			return fmt.Sprintf("The dependency %s restarted at %s, between these operations. "+
+				"If it stores this data, check that it persists it in the node's data directory or a volume.",
 				cmp.Or(f.Role, f.Nodes[0]), incident.Seconds(f.Begin))
 		}
 	}

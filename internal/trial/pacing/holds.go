@@ -163,7 +163,8 @@ func (p *Pacer) hold(now time.Duration, lastCut bool) *wait {
 		} else if p.mayNotFailOver(now, d) {
 			p.outlastStandstill(now, d, w, allowed)
 		}
-		if blind && p.config.RealTime && d.resumed == 0 && d.hitsOnlyFollowers(now, p.config.Timeout) {
+		needsNoFailover := blind && d.resumed == 0 && d.hitsOnlyFollowers(now, p.config.Timeout)
+		if needsNoFailover && p.config.RealTime { // A simulated hold costs little, and tests a long absence.
 			w.limit = min(w.limit, now-w.began)
 		}
 		if blind && now >= w.began+w.limit && !p.inOutage(now, d) {
