@@ -81,7 +81,7 @@ func TestDataRace(t *testing.T) {
 func TestDataRaceFromAGoTest(t *testing.T) {
 	testtier.Nightly(t, "builds a test and a server with -race")
 	t.Setenv("CGO_ENABLED", "1")
-	output, err := exec.CommandContext(t.Context(), "go", "test", "-race", "-vet=off", "./testdata/careless").CombinedOutput()
+	output, err := exec.CommandContext(t.Context(), "go", "test", "-race", "-vet=off", "-timeout=0", "./testdata/careless").CombinedOutput()
 	if saved, _ := filepath.Glob("testdata/careless/testdata/*"); err == nil || len(saved) > 0 || !strings.Contains(string(output), "n1 has a data race between") {
 		t.Errorf("the test ended with %v and saved %q:\n%s", err, saved, output)
 	}
