@@ -180,6 +180,42 @@ func TestOutageNamesTheFaultAtItsStart(t *testing.T) {
 	}
 }
 
+func TestFailuresInARowByChanceDoNotHideTheOutageOfANode(t *testing.T) {
+	operations := []history.Operation{write("n2", 2900, 1)}
+	fail := func(at int) {
+		failed := write("n2", at, 3)
+		failed.Outcome, failed.Error = history.Fail, "no quorum"
+		operations = append(operations, failed)
+	}
+	for at := 3100; at < 90_000; at += 1000 {
+		fail(at)
+		operations = append(operations, write("n1", at+850, 2))
+	}
+	for i := range leastFailures {
+		fail(89_960 + 10*i)
+	}
+	run := trial(operations, fault("pause", 3000, 4000, "n2"), fault("partition", 20_000, 22_000, "n1"))
+	rows := Of(run, anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: 90 * time.Second}).Rows
+	if want := (Row{likely, "pause of n2 from 3.000 s to 4.000 s"}); rows[0] != want {
+		t.Errorf("got %v, want %v first", rows, want)
+	}
+}
+
+func TestNodeWithoutClientsThatStaysDownIsLinkedToItsLastRestart(t *testing.T) {
+	const end = 90 * time.Second
+	awaited := []history.Event{{Type: history.Unserved, Time: end, Nodes: []string{"n3"}, Detail: "it accepts no connections"}}
+	later := fault("kill", 8000, 9000, "n1")
+	v := anomaly.Violation{Anomaly: anomaly.NoRecovery, Time: end}
+
+	rows := Of(trial(nil, fault("kill", 1000, 2000, "n3"), fault("kill", 4000, 5000, "n3"), later, awaited), v).Rows
+	if want := (Row{likely, "kill of n3 at 4.000 s"}); rows[0] != want {
+		t.Errorf("got %v, want %v first", rows, want)
+	}
+	if rows := Of(trial(nil, later, awaited), v).Rows; rows[0].Label == likely {
+		t.Errorf("n3 was never restarted, but the rows are %v", rows)
+	}
+}
+
 func TestScenarioIsNeverOfUnknownCause(t *testing.T) {
 	witness := []history.Operation{write("n1", 1000, 2), read("n1", 9000)}
 	step := history.Event{Type: driverrun.StepEvent, Time: 2001 * ms, Took: 2 * ms, Detail: "kv_test.go:7", Reason: `Inject("latency:n3")`}

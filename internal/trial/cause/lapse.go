@@ -73,6 +73,10 @@ func (q *Inquiry) lapseAt(end time.Duration, key string, nodes []string) (_ laps
 	if len(failing) == 0 {
 		return lapse{}, false
 	}
+	// While one node fails, the last few requests of the whole cluster may all have gone there by chance.
+	if lasting := xslices.Filter(failing, func(s scope) bool { return end-lapses[s].served > lingering }); len(lasting) > 0 {
+		failing = lasting
+	}
 	first := slices.MinFunc(failing, func(a, b scope) int {
 		return cmp.Or(cmp.Compare(a.breadth(), b.breadth()), cmp.Compare(lapses[a].served, lapses[b].served), cmp.Compare(a.node, b.node))
 	})

@@ -67,8 +67,18 @@ func (q *Inquiry) sceneOf(v anomaly.Violation) *scene {
 		s.nodes = []string{node}
 	} else if lapse, found := q.lapseAt(s.end, v.Key, awaited.Nodes); found {
 		s.symptom, s.since, s.at, s.nodes = outage, lapse.served, lapse.failed, lapse.nodes
+	} else if len(awaited.Nodes) > 0 {
+		s.locateAbsence(awaited.Nodes)
 	}
 	return s
+}
+
+// locateAbsence is for nodes that did not come up, although no request shows since when. It takes their last start for that time.
+func (s *scene) locateAbsence(nodes []string) {
+	s.nodes = nodes
+	if last := s.lastEnd(); last.Heal != nil {
+		s.since, s.at = last.Heal.Time, last.Heal.Time
+	}
 }
 
 // locateAnswer takes the last answer of the witness for the wrong one, and the last update before it for the one that was
