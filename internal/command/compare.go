@@ -172,5 +172,9 @@ func (f *trialFlags) compare(command *cobra.Command, described spec.Trial, names
 		fmt.Fprint(out, string(brief))
 	}
 	oneline.Fprintf(out, "reproduce      %s\nreport         %s\n", again, result.Report)
-	return f.ci.conclude(command, err, result.Runs...)
+	verdict := f.ci.conclude(command, err, result.Runs...)
+	if verdict == nil {
+		output.reason = runsReason(slices.Concat(result.Runs, result.Allowed))
+	}
+	return verdict
 }

@@ -104,3 +104,11 @@ func TestNamedSystemsShareTheirSize(t *testing.T) {
 		}
 	}
 }
+
+func TestAllowedLossesOfTheClockCaseAreKept(t *testing.T) {
+	testtier.Full(t, "simulates trials")
+	result, text := compareUnder(t, spec.DefaultNemesis, smallLWW())
+	if result.AsClaimed != checker.AsClaimed || len(result.Allowed) != 1 || result.Allowed[0].Result.LostCommits.Certain == 0 {
+		t.Errorf("want a pass, and one measuring trial with losses; got %d of them and %s", len(result.Allowed), text)
+	}
+}

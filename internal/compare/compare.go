@@ -57,6 +57,8 @@ type Result struct {
 	AsClaimed checker.Conformance
 	// Runs are the trials that have a verdict, ordered by system and seed, without their histories.
 	Runs []reports.Entry
+	// Allowed are the measuring trials whose violations the comparison shows, although the claim allows them.
+	Allowed []reports.Entry
 	// Dir is the comparison's directory, and Report the path of its HTML page.
 	Dir, Report string
 }
@@ -84,6 +86,10 @@ func Run(ctx context.Context, systems []System, options Options) (*Result, error
 	for _, tried := range c.tried {
 		result.Runs = append(result.Runs, pooled(tried.Runs)...)
 	}
+	result.Allowed = xslices.FilterMap(c.extras, func(extra experiment.Outcome) (reports.Entry, bool) {
+		extra.Result.AsClaimed = checker.AsClaimed // A measurement need not test the whole claim.
+		return reports.Entry{Run: extra.Run, Result: extra.Result}, len(extra.Result.Violations) > 0
+	})
 	result.AsClaimed = conformance(result.Runs, c.planned())
 	if c.failed > 0 {
 		c.errs = append(c.errs, fmt.Errorf("%d of %d trials could not be run", c.failed, c.planned()))
