@@ -3,11 +3,9 @@ package hunting
 import (
 	"context"
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/rashomon-io/rashomon/internal/base/github"
-	"github.com/rashomon-io/rashomon/internal/base/oneline"
 	"github.com/rashomon-io/rashomon/internal/hunting/systemtest"
 	"github.com/rashomon-io/rashomon/internal/results/summary"
 	"github.com/rashomon-io/rashomon/internal/worker/gotest"
@@ -22,14 +20,15 @@ func (c *checkCall) forTest(s summary.Summary) summary.Summary {
 // announce prints the verdict and the witness of a failure, and returns what it has printed.
 func (c *checkCall) announce(s summary.Summary) string {
 	c.t.Helper()
-	head := c.forTest(s).HeadForTest()
+	s = c.forTest(s)
 	if _, buffered := c.t.(*testing.T); buffered && !testing.Verbose() { // It would print nothing until the test has ended.
-		fmt.Printf("%s\n", strings.Replace(head, "\n", " ("+oneline.Line(c.t.Name())+")\n", 1))
+		s.Reason += " (" + c.t.Name() + ")"
+		fmt.Println(s.HeadForTest())
 		c.t.Fail()
 	} else {
-		c.t.Error(head)
+		c.t.Error(s.HeadForTest())
 	}
-	return head
+	return s.HeadForTest()
 }
 
 // print logs what has not been announced of a summary, and fails the test unless it is a pass.

@@ -69,7 +69,7 @@ func (c *checkCall) summarize(ctx context.Context, result Result) summary.Summar
 		finding := result.Findings[0]
 		s.Next = summary.Row{Label: "reproduce", Text: c.reproduce(finding)}
 		if finding.SavedDir != "" {
-			saved := summary.Row{Label: "saved in", Text: relative(finding.SavedDir) + " (commit it as a regression test)"}
+			saved := summary.Row{Label: "saved in", Text: relative(finding.SavedDir) + " (commit it)"}
 			s.Kept = slices.Insert(s.Kept, 0, saved)
 			if finding.Checked && worker.IsVirtual(c.trial.World) && !finding.similar.Sufficient() {
 				count := summary.Row{Label: "before a fix", Text: "run the test again; too few similar runs have failed to confirm one"}

@@ -99,11 +99,10 @@ func survivalAdvice(run *history.Run, v anomaly.Violation) string {
 	if namesUncovered(run, suspects, survives) {
 		step += ", and do not name such faults"
 	}
-	advice := fmt.Sprintf(" If the data need not survive %s, %s.", event, step)
-	if run.Manifest.Test != "" {
-		advice += " Also delete any saved failure, which would inject the same faults again."
+	if run.Manifest.Test != "" { // A saved failure would inject the same faults again.
+		step += ", and delete the saved failure"
 	}
-	return advice
+	return fmt.Sprintf(" If the data need not survive %s, %s.", event, step)
 }
 
 // isBetween reports whether a time is before a violation, and after the first operation of its witness if it has one. A driver
