@@ -120,6 +120,7 @@ func (c *client) CompareAndSet(ctx context.Context, key string, old, next int64)
 		if !swapped {
 			if slices.Contains(valuesOf(c.store.keys[key]), old) {
 				c.store.record.staleAnswers++
+				c.store.record.refusals = append(c.store.record.refusals, c.store.reading(key, t.replica, t.time))
 			}
 			return
 		}

@@ -32,6 +32,7 @@ type record struct {
 	faultStart, faultEnd time.Duration
 
 	incomplete []reading                      // the reads that missed an effect
+	refusals   []reading                      // those of compare-and-sets that failed for that reason
 	violations map[anomaly.Name]time.Duration // when each first occurred
 
 	staleAnswers int // other answers that were out of date: revisions and failed compare-and-sets
@@ -212,11 +213,12 @@ func (s *store) truth(w workload) truth {
 	return t
 }
 
-// stale reports whether a read missed an update that was not lost.
+// stale reports whether a read, or a compare-and-set that failed, missed an update that was not lost.
 func (t truth) stale() fact {
 	kept := func(e *effect) bool { return !e.lost() }
-	if !slices.ContainsFunc(t.incomplete, func(r reading) bool { return slices.ContainsFunc(r.missed, kept) }) {
-		return absent
+	missesKept := func(r reading) bool { return slices.ContainsFunc(r.missed, kept) }
+	if !slices.ContainsFunc(t.incomplete, missesKept) {
+		return factOf(slices.ContainsFunc(t.refusals, missesKept), false)
 	}
 	return t.missed(func(_ time.Duration, effects []*effect) bool { return slices.ContainsFunc(effects, kept) })
 }
